@@ -47,7 +47,8 @@ export function Errors() {
                 ` · ${about}${value.undecidedRequests.toLocaleString('en')} with errors of unknown effect`}
               {value.handledRequests > 0 &&
                 ` · ${about}${value.handledRequests.toLocaleString('en')} had only handled errors`}
-              {value.pendingRequests > 0 && ` · ${value.pendingRequests.toLocaleString('en')} still arriving`}
+              {value.incompleteRequests > 0 &&
+                ` · ${value.incompleteRequests.toLocaleString('en')} lack the span of their cause`}
               {` · ${about && 'at least '}${count(value.groups.length + value.omittedGroups, 'kind')} of error`}
               {value.omittedGroups > 0 && `, the first ${value.groups.length} are listed`}
               {about && ` · reasons from a sample of ${count(value.sample.traces, 'trace')}`}

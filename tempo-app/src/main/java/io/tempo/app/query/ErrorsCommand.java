@@ -98,10 +98,10 @@ final class ErrorsCommand extends ApiCommand {
                 answer.path("handledRequests").asLong(),
                 answer.path("undecidedRequests").asLong(),
                 answer.path("cancelledRequests").asLong());
-        if (answer.path("pendingRequests").asLong() > 0) {
+        if (answer.path("incompleteRequests").asLong() > 0) {
             out.println(
-                    Quantity.count(answer.path("pendingRequests").asLong(), "request")
-                            + " in no group yet: spans are still arriving");
+                    Quantity.count(answer.path("incompleteRequests").asLong(), "request")
+                            + " in no group because the span of the cause has not arrived");
         }
         if (answer.at("/sample/sampled").asBoolean()) {
             out.printf(

@@ -54,15 +54,15 @@ final class DiagnosisApi {
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
         long step = stepSeconds(parameters, selection);
-        return ErrorGroups.find(source(caller), selection).report(step);
+        return ErrorGroups.find(source(caller), selection, step).report();
     }
 
     ErrorImpact impact(String group, Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
         long step = stepSeconds(parameters, selection);
-        return ErrorGroups.find(source(caller), selection)
-                .impact(group, step)
+        return ErrorGroups.find(source(caller), selection, step)
+                .impact(group)
                 .orElseThrow(
                         () ->
                                 new ApiException(

@@ -11,8 +11,11 @@ import java.util.Optional;
 /** The slow or failed calls of a difference, against the other calls of the same operation. */
 final class AffectedCalls {
 
-    private static final int SAMPLE_SIZE = 100;
+    private static final int SAMPLE_SIZE = 60;
     private static final int MAX_FIELDS = 2;
+
+    /** Of the affected calls, for a value that they share. */
+    private static final double MIN_SHARE = 0.4;
 
     /** The time before a selection that says what is usual, as a multiple of its own. */
     private static final int USUAL_TIME = 8;
@@ -84,6 +87,7 @@ final class AffectedCalls {
         Both<Sample> samples =
                 Both.atOnce(() -> Sample.draw(source, hit), () -> Sample.draw(source, rest));
         return FieldShares.distinctive(paths.fields(), samples.first(), samples.second())
+                .filter(field -> field.values().getFirst().share() >= MIN_SHARE)
                 .limit(MAX_FIELDS)
                 .toList();
     }

@@ -36,16 +36,24 @@ public final class ErrorGroups {
     private final TraceSource source;
     private final Selection selection;
     private final boolean isSampled;
+    private final long stepSeconds;
+
+    /** Of the errors in each step; none if the traces are all there are. */
+    private final SpanCounts steps;
+
     private final List<String> warnings = new ArrayList<>();
     private final List<WeightedTrace> traces;
     private final List<ErrorGroup> groups;
-    private final long pendingRequests;
+    private final long incompleteRequests;
 
-    private ErrorGroups(TraceSource source, Selection selection) throws InterruptedException {
+    private ErrorGroups(TraceSource source, Selection selection, long stepSeconds)
+            throws InterruptedException {
         this.source = source;
+        this.stepSeconds = stepSeconds;
         this.selection = selection;
         StratifiedSample sample = new StratifiedSample(drawUniform());
         isSampled = sample.uniform().size().sampled();
+        steps = isSampled ? SpanCounts.ofErrors(source, selection, stepSeconds) : SpanCounts.NONE;
         if (isSampled) {
             drawRareOperations(sample);
         }
@@ -58,14 +66,14 @@ public final class ErrorGroups {
         List<ErrorGroup.Occurrence> origins =
                 all.stream().filter(new Fragments(source.now()).passedOn(all).negate()).toList();
         traces = requestsOf(all);
-        pendingRequests = total(traces.stream()) - total(requestsOf(origins).stream());
+        incompleteRequests = total(traces.stream()) - total(requestsOf(origins).stream());
         groups = group(origins);
     }
 
-    /** Searches for the errors. */
-    public static ErrorGroups find(TraceSource source, Selection selection)
+    /** Searches for the errors, and counts them in steps of this length. */
+    public static ErrorGroups find(TraceSource source, Selection selection, long stepSeconds)
             throws InterruptedException {
-        return new ErrorGroups(source, selection);
+        return new ErrorGroups(source, selection, stepSeconds);
     }
 
     private Sample drawUniform() throws InterruptedException {
@@ -78,7 +86,11 @@ public final class ErrorGroups {
     }
 
     private void drawRareOperations(StratifiedSample sample) throws InterruptedException {
-        SpanCounts counts = SpanCounts.ofErrors(source, selection, selection.seconds());
+        // The last step may reach beyond the range.
+        SpanCounts counts =
+                selection.seconds() % stepSeconds == 0
+                        ? steps
+                        : SpanCounts.ofErrors(source, selection, selection.seconds());
         List<Stratum> left =
                 sample.fill(
                         counts.strata(),
@@ -156,8 +168,8 @@ public final class ErrorGroups {
                 .toList();
     }
 
-    /** The groups, with their counts in steps of this length. */
-    public ErrorReport report(long stepSeconds) throws InterruptedException {
+    /** The groups, each compared with the time before. */
+    public ErrorReport report() throws InterruptedException {
         long total = total(traces.stream());
         return new ErrorReport(
                 requests(Outcome.FAILED),
@@ -165,11 +177,11 @@ public final class ErrorGroups {
                 requests(Outcome.HANDLED),
                 requests(Outcome.UNDECIDED),
                 requests(Outcome.CANCELLED),
-                pendingRequests,
+                incompleteRequests,
                 new SampleSize(traces.size(), total, total > traces.size() || isSampled),
                 selection.startSeconds() * 1000,
                 stepSeconds * 1000,
-                described(groups, stepSeconds).stream()
+                described(groups).stream()
                         .sorted(Comparator.comparing(group -> group.trend().isEmpty()))
                         .limit(MAX_GROUPS)
                         .toList(),
@@ -177,17 +189,13 @@ public final class ErrorGroups {
                 warnings.stream().distinct().toList());
     }
 
-    private List<ErrorReport.Group> described(List<ErrorGroup> some, long stepSeconds)
-            throws InterruptedException {
+    private List<ErrorReport.Group> described(List<ErrorGroup> some) throws InterruptedException {
         if (some.isEmpty()) {
             return List.of();
         }
-        SpanCounts steps =
-                isSampled && selection.canBeCounted()
-                        ? SpanCounts.ofErrors(source, selection, stepSeconds)
-                        : SpanCounts.NONE;
+        SpanCounts own = selection.canBeCounted() ? steps : SpanCounts.NONE;
         return some.stream()
-                .map(new ErrorTimeline(source, selection, stepSeconds, steps, traces)::describe)
+                .map(new ErrorTimeline(source, selection, stepSeconds, own, traces)::describe)
                 .toList();
     }
 
@@ -196,12 +204,12 @@ public final class ErrorGroups {
     }
 
     /** Searches for who is hit by the group with an id; empty if there is no such group. */
-    public Optional<ErrorImpact> impact(String id, long stepSeconds) throws InterruptedException {
+    public Optional<ErrorImpact> impact(String id) throws InterruptedException {
         for (ErrorGroup group : groups) {
             if (group.key().id().equals(id)) {
                 return Optional.of(
                         new ImpactSearch(source, selection, group)
-                                .run(described(List.of(group), stepSeconds).getFirst()));
+                                .run(described(List.of(group)).getFirst()));
             }
         }
         return Optional.empty();

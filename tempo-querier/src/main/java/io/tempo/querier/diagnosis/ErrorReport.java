@@ -6,8 +6,8 @@ import java.util.List;
  * The errors in a selection of traces. All counts are of traces, and estimates if it is sampled.
  *
  * @param failedRequests this and the next four: by {@link io.tempo.core.cause.Outcome}
- * @param pendingRequests recent ones that are in no group, because the span in which their error
- *     began has not arrived
+ * @param incompleteRequests those that are in no group, because the span in which their error began
+ *     has not arrived
  * @param groups new and growing ones first, then those that make requests fail, then the most
  *     frequent
  */
@@ -17,7 +17,7 @@ public record ErrorReport(
         long handledRequests,
         long undecidedRequests,
         long cancelledRequests,
-        long pendingRequests,
+        long incompleteRequests,
         SampleSize sample,
         long startUnixMs,
         long stepMs,

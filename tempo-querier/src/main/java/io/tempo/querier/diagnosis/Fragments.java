@@ -4,20 +4,23 @@ import io.tempo.core.search.TraceMatch;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
- * Tells the traces whose spans are still arriving. Each service exports its spans on its own, so
- * the newest traces lack some, and an error would seem to begin in the call that only passes it on.
+ * Tells the traces whose spans are still arriving, or were lost. Each service exports its spans on
+ * its own, so the newest traces lack some, and an error would seem to begin in the call that only
+ * passes it on.
  */
 final class Fragments {
 
     /** SDKs export every five seconds, and collectors add their own delay. */
     private static final Duration ARRIVAL = Duration.ofSeconds(30);
+
+    /** Up to this share of spans is taken to be lost, as in a restart. */
+    private static final double LOST_SHARE = 0.05;
 
     private final long recentMillis;
 
@@ -29,17 +32,31 @@ final class Fragments {
         return Figures.unixMillis(trace.startNanos() + trace.durationNanos()) >= recentMillis;
     }
 
-    /** Tells the errors of recent calls without a callee that other traces show to be passed on. */
+    /**
+     * Tells the errors of calls without a callee that other traces show to be passed on. In an old
+     * trace that seems complete, such an error may be the call's own, unless it is far more often
+     * passed on.
+     */
     Predicate<ErrorGroup.Occurrence> passedOn(List<ErrorGroup.Occurrence> all) {
-        Set<ErrorKey> passedOn =
-                all.stream()
-                        .flatMap(one -> one.error().getChainList().stream())
-                        .map(ErrorKey::of)
-                        .collect(Collectors.toCollection(HashSet::new));
-        all.stream()
-                .filter(one -> !isRecent(one.trace()))
-                .forEach(one -> passedOn.remove(ErrorKey.of(one.error())));
-        return one -> one.error().getLacksCallee() && passedOn.contains(ErrorKey.of(one.error()));
+        Map<ErrorKey, Double> passedOn = new HashMap<>();
+        Map<ErrorKey, Double> begun = new HashMap<>();
+        for (ErrorGroup.Occurrence one : all) {
+            one.error()
+                    .getChainList()
+                    .forEach(call -> passedOn.merge(ErrorKey.of(call), one.weight(), Double::sum));
+            if (one.error().getLacksCallee()
+                    && !isRecent(one.trace())
+                    && !one.trace().details().request().getIncomplete()) {
+                begun.merge(ErrorKey.of(one.error()), one.weight(), Double::sum);
+            }
+        }
+        passedOn.entrySet()
+                .removeIf(
+                        call ->
+                                begun.getOrDefault(call.getKey(), 0.0)
+                                        > LOST_SHARE * call.getValue());
+        return one ->
+                one.error().getLacksCallee() && passedOn.containsKey(ErrorKey.of(one.error()));
     }
 
     /** Whether a trace is recent, and the parent of some span is missing. */

@@ -23,7 +23,7 @@ class ErrorGroupsTest {
     }
 
     private ErrorReport report() throws Exception {
-        return ErrorGroups.find(source, Selection.of("", 1000, 1100)).report(10);
+        return ErrorGroups.find(source, Selection.of("", 1000, 1100), 10).report();
     }
 
     @Test
@@ -149,11 +149,24 @@ class ErrorGroupsTest {
                 .add(recent, 1, client("web", 1).failing("500"))
                 .add(recent, 1, client("web", 1).failing("refused"));
         ErrorReport report =
-                ErrorGroups.find(source, Selection.of("", recent, recent + 2)).report(1);
+                ErrorGroups.find(source, Selection.of("", recent, recent + 2), 1).report();
         assertThat(report.groups())
                 .map(Group::message)
                 .containsExactlyInAnyOrder("disk full", "refused");
-        assertThat(report.pendingRequests()).isEqualTo(1);
+        assertThat(report.incompleteRequests()).isEqualTo(1);
+    }
+
+    @Test
+    void aFewLostCalleesAreNoGroupButManyUnansweredCallsAre() throws Exception {
+        Call unanswered = client("web", 1).failing("503");
+        source.add(
+                        1000,
+                        100,
+                        client("web", 1, server("stock", 1).failing("disk full")).failing("503"))
+                .add(1000, 2, unanswered);
+        assertThat(report().groups()).map(Group::message).containsExactly("disk full");
+        source.add(1000, 20, unanswered);
+        assertThat(report().groups()).map(Group::message).containsExactly("disk full", "503");
     }
 
     @Test
@@ -165,8 +178,8 @@ class ErrorGroupsTest {
                         server("proxy", 1, route.with("tenant.id", "large").sampled()).named("GET"))
                 .add(1000, 20, server("proxy", 1, route.with("tenant.id", "small")).named("GET"));
         ErrorImpact impact =
-                ErrorGroups.find(source, Selection.of("", 1000, 1100))
-                        .impact(report().groups().getFirst().id(), 10)
+                ErrorGroups.find(source, Selection.of("", 1000, 1100), 10)
+                        .impact(report().groups().getFirst().id())
                         .orElseThrow();
         assertThat(impact.text()).startsWith("100 requests, all GET /cart");
         assertThat(impact.fields().getFirst().values())

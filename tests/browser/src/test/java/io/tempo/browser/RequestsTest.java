@@ -105,6 +105,59 @@ class RequestsTest {
         browser.see(".summary b", "1 trace");
     }
 
+    @Test
+    void aRequestThatFailsWithoutTheStatusErrorShowsItsChain(Browser browser) throws Exception {
+        Span.Builder root =
+                span("front", "GET /order")
+                        .addAttributes(Traces.attribute("http.status_code", "502"));
+        below(root, "back", "GET /stock")
+                .addEventsBuilder()
+                .setName("exception")
+                .addAttributes(Traces.attribute("exception.message", "nil map"));
+        open(browser, "errors");
+        browser.see(".summary b", "1 request failed");
+        browser.click(".examples a", "");
+        assertThat(browser.see("main > .cause", "nil map").getText()).contains("Cause");
+        browser.see(".error-chain", "HTTP 502");
+        browser.see(".row.failed", "GET /order");
+        browser.checkAccessibility();
+    }
+
+    @Test
+    void attemptsWithOneIdStayApartAndAStepThatNeverRanTakesNoTime(Browser browser)
+            throws Exception {
+        Span.Builder root = span("ci", "build");
+        long start = root.getStartTimeUnixNano();
+        Span.Builder first =
+                fail(below(root, "ci", "fetch"), "reset by peer").setEndTimeUnixNano(start + 1000);
+        below(root, "ci", "fetch").setSpanId(first.getSpanId()).setStartTimeUnixNano(start + 2000);
+        long zeroTimeOfGo = Long.parseUnsignedLong("11651379494838206464");
+        below(root, "ci", "publish")
+                .setStartTimeUnixNano(zeroTimeOfGo)
+                .setEndTimeUnixNano(zeroTimeOfGo);
+        open(browser, "search");
+        browser.see(".found .long", "5 ms");
+        browser.click(".found a", "build");
+        browser.see(".heading", "4 spans");
+        browser.see(".row.failed", "reset by peer");
+    }
+
+    @Test
+    void aWrongClockDoesNotStretchTheChart(Browser browser) throws Exception {
+        below(span("kiosk", "pay"), "phone", "tap").setStartTimeUnixNano(1).setEndTimeUnixNano(2);
+        span("kiosk", "list");
+        open(browser, "search");
+        browser.see(".summary b", "2 traces");
+        assertThat(browser.see(".durations svg", "").getText())
+                .containsPattern("\\d\\d:\\d\\d:\\d\\d");
+    }
+
+    private Span.Builder below(Span.Builder parent, String service, String name) {
+        return span(service, name)
+                .setTraceId(parent.getTraceId())
+                .setParentSpanId(parent.getSpanId());
+    }
+
     private void open(Browser browser, String page) throws Exception {
         tempo.send(spans.build());
         browser.open(

@@ -26,6 +26,9 @@ final class Cause {
     /** A response that is streamed has its status before its errors. */
     private static final Pattern STREAM = Pattern.compile("(?<![a-zA-Z])stream|Stream");
 
+    /** Node.js rounds the start of a span to milliseconds. */
+    private static final long ROUNDING_NANOS = 1_000_000;
+
     /** Bounds the work for a deep trace with many errors. */
     private static final int MAX_DEPTH = 200;
 
@@ -132,7 +135,12 @@ final class Cause {
             top = top.suspects().getFirst();
         }
         int span = top.span();
-        if (tree.isOutgoing(span) || tree.is(span, SpanKind.CONSUMER)) {
+        if (tree.isOutgoing(span) || isConsumer(span)) {
+            // Nobody waited for a call that ran mostly after the response.
+            if (tree.end(span) - tree.end(responder)
+                    > Math.max(ROUNDING_NANOS, tree.duration(span) / 2)) {
+                outcome = Outcome.UNDECIDED;
+            }
             return;
         }
         if (top.error().isCancellation()
@@ -153,9 +161,15 @@ final class Cause {
     private void judgeBackgroundWork() {
         int root = tree.roots()[0];
         for (int parent : tree.spans()) {
+            // Its later call may only have recorded the failure.
+            if (cause == NONE
+                    && tree.is(parent, SpanKind.CONSUMER)
+                    && propagation.passedOver(parent)) {
+                outcome = Outcome.UNDECIDED;
+            }
             for (Failure failure : propagation.notRetried(tree.children(parent))) {
                 int span = failure.span();
-                if (cause == NONE && tree.is(span, SpanKind.CONSUMER)) {
+                if (cause == NONE && isConsumer(span)) {
                     judge(failure);
                 } else if (cause == NONE
                         && tree.is(root, SpanKind.SERVER)
@@ -166,6 +180,14 @@ final class Cause {
                 }
             }
         }
+    }
+
+    /** Some workers do not set the kind of their spans. */
+    private boolean isConsumer(int span) {
+        int parent = tree.parent(span);
+        return tree.is(span, SpanKind.CONSUMER)
+                || (tree.is(parent, SpanKind.PRODUCER)
+                        && !texts.service(span).equals(texts.service(parent)));
     }
 
     /** Decides on an error that reached a root or a consumer. */

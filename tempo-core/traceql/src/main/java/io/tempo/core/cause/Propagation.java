@@ -100,6 +100,11 @@ final class Propagation {
         return Optional.ofNullable(failures.get(span));
     }
 
+    /** Whether a span went on after an error, and reports neither success nor failure. */
+    boolean passedOver(int span) {
+        return passedOver.containsKey(span);
+    }
+
     /** The children of a span that call another process, or have such a span below them. */
     int[] callsOf(int span) {
         return Arrays.stream(tree.children(span)).filter(calling::contains).toArray();

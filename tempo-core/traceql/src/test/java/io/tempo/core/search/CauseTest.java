@@ -311,6 +311,16 @@ class CauseTest {
     }
 
     @Test
+    void workThatNobodyWaitedForIsNotHandled() throws Exception {
+        Span.Builder root = span(1, 0, 0, 100).addAttributes(text("http.status_code", "202"));
+        assertThat(detailsOf(root, get(2, 90, 9_000_000, "http://a/", 503)).outcome())
+                .isEqualTo(Outcome.UNDECIDED);
+        Span.Builder job = span(2, 1, 10, 90).setKind(SpanKind.SPAN_KIND_CONSUMER);
+        assertThat(detailsOf(root, job, failed(3, 2, 20, 30, "down"), span(4, 2, 40, 50)).outcome())
+                .isEqualTo(Outcome.UNDECIDED);
+    }
+
+    @Test
     void anotherStatementOfTheSameNameIsNoRetry() throws Exception {
         TraceCause cause =
                 detailsOf(
