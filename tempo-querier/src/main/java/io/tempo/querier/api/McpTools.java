@@ -58,7 +58,8 @@ final class McpTools {
                         "traceql-search",
                         "Finds traces with a TraceQL query. Gives the newest that match, each with"
                                 + " some of the spans that matched, and if it failed with its cause."
-                                + " A trace with errors has an outcome: failed, refused, handled or"
+                                + " A trace with errors has an outcome: failed, refused, cancelled,"
+                                + " handled or"
                                 + " undecided.",
                         McpRange.arguments(
                                 Tool.Argument.required(

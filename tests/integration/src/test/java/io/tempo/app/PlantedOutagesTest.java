@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  * Plants outages of random size, time, service and kind of trace id beside a frequent error, in
  * more data than a sample reads. Errors, Changes and the map must show each, and nothing else.
  */
-class OutageTest {
+class PlantedOutagesTest {
 
     private static final int HOUR = 3600;
     private static final int REQUESTS = 24_000;
@@ -116,6 +116,9 @@ class OutageTest {
         String range = "?attributes=false&start=" + start + "&end=" + (start + HOUR);
         assertThat(failedBy("service", client.json("/api/errors" + range).path("groups")))
                 .as("errors, seed %d", seed)
+                .isEqualTo(failures);
+        assertThat(failedBy("to", client.json("/api/map" + range).path("edges")))
+                .as("map, seed %d", seed)
                 .isEqualTo(failures);
         assertThat(client.json("/api/changes" + range).path("findings"))
                 .as("changes, seed %d", seed)
