@@ -6,13 +6,13 @@ import { Problem } from './Parts';
 const AHEAD_MILLIS = 1500;
 
 /** A lazy view: its code is loaded when it is shown, or soon after the first view has rendered. */
-export function later(load: () => Promise<FunctionComponent>): FunctionComponent {
-  let View: FunctionComponent | undefined;
+export function later<P extends object>(load: () => Promise<FunctionComponent<P>>): FunctionComponent<P> {
+  let View: FunctionComponent<P> | undefined;
   const ready = async () => {
     View ??= await load();
   };
   setTimeout(() => void ready().catch(() => {}), AHEAD_MILLIS);
-  return function Later() {
+  return function Later(props: P) {
     const [, setReady] = useState(false);
     const [failed, setFailed] = useState(false);
     // Other effects wait for the first paint.
@@ -25,7 +25,7 @@ export function later(load: () => Promise<FunctionComponent>): FunctionComponent
       }
     }, []);
     return View ? (
-      <View />
+      <View {...props} />
     ) : failed ? (
       <Problem failure="This view cannot be loaded. Load the page again: there may be a newer version." />
     ) : null;

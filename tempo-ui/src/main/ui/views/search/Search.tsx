@@ -5,14 +5,16 @@ import { QueryBar } from '../../query/QueryBar';
 import { calculates, measures } from '../../query/stages';
 import type { Range } from '../../state/range';
 import { change, linkTo, useView, type View } from '../../state/url';
+import { later } from '../../parts/later';
 import { AddColumn } from './Columns';
 import { leaveResults, takeResults } from './lastResults';
-import { NoResults } from './NoResults';
 import { Overview } from './Overview';
-import { QueryChart } from './QueryChart';
 import { Results, newestFirst } from './Results';
 import { Summary } from './Summary';
 import { useSearch } from './useSearch';
+
+const NoResults = later(() => import('./NoResults').then((view) => view.NoResults));
+const QueryChart = later(() => import('./QueryChart').then((view) => view.QueryChart));
 
 const LIMIT = 50;
 
