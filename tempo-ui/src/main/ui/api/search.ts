@@ -15,6 +15,8 @@ export interface FoundSpan {
 /** The diagnosis and `durationNanos` are present with the hint `details=true`. */
 export interface FoundTrace extends Diagnosis {
   traceID: string;
+  /** When the page asked for it, in unix milliseconds. Spans that were sent later may be missing. */
+  askedAt?: number;
   rootServiceName?: string;
   rootTraceName?: string;
   startTimeUnixNano: string;
@@ -25,7 +27,7 @@ export interface FoundTrace extends Diagnosis {
   serviceStats?: Record<string, { spanCount?: number; errorCount?: number }>;
 }
 
-const NO_ROOT = '<root span not yet received>';
+export const NO_ROOT = '<root span not yet received>';
 
 /** What a trace is called. The top span stands for a missing root. */
 export function requestOf({ rootServiceName, rootTraceName, request }: FoundTrace): { service: string; name: string } {
@@ -62,13 +64,14 @@ let streams = true;
 /** Searches, and yields the complete result so far each time it grows. */
 export async function* search(request: SearchRequest, signal: AbortSignal): AsyncGenerator<SearchAnswer> {
   const { query, range, limit, page = 'first' } = request;
+  const askedAt = Date.now();
   if (streams) {
     const found = new Map<string, FoundTrace>();
     let last: SearchAnswer = {};
     try {
       const message = { Query: query, Limit: limit, start: range.start, end: range.end, page };
       for await (last of stream<SearchAnswer>('Search', message, signal)) {
-        last.traces?.forEach((trace) => found.set(trace.traceID, trace));
+        stamped(last, askedAt).traces?.forEach((trace) => found.set(trace.traceID, trace));
         yield { traces: [...found.values()], metrics: last.metrics };
       }
       yield last; // the final result; other traces may have replaced some earlier ones
@@ -81,10 +84,17 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
   }
   const answer = await askJson<SearchAnswer>('api/search', { q: query, limit, ...range, page }, signal);
   streams = false; // only if the plain request worked, so the server was not just down
-  yield answer;
+  yield stamped(answer, askedAt);
 }
 
 /** Searches without intermediate results. */
 export async function tracesOf({ query, range, limit }: SearchRequest, signal: AbortSignal): Promise<FoundTrace[]> {
-  return (await askJson<SearchAnswer>('api/search', { q: query, limit, ...range }, signal)).traces ?? [];
+  const askedAt = Date.now();
+  const answer = await askJson<SearchAnswer>('api/search', { q: query, limit, ...range }, signal);
+  return stamped(answer, askedAt).traces ?? [];
+}
+
+function stamped(answer: SearchAnswer, askedAt: number): SearchAnswer {
+  answer.traces?.forEach((trace) => (trace.askedAt = askedAt));
+  return answer;
 }

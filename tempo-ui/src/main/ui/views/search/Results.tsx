@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 
-import { requestOf, type FoundTrace } from '../../api/search';
+import { NO_ROOT, requestOf, type FoundTrace } from '../../api/search';
 import { textAt, textOf, visible } from '../../api/values';
 import { Failure, outcomeLabel } from '../../parts/Failure';
 import { count, duration, isToday, shortened, time } from '../../parts/format';
@@ -30,12 +30,13 @@ export function hasFailed(trace: FoundTrace): boolean {
   return trace.outcome === 'failed';
 }
 
-/** SDKs export every five seconds, each process at its own time. */
-const ARRIVING_MILLIS = 7000;
+/** SDKs export every five seconds, each process at its own time. A missing root hints at a longer delay. */
+const ARRIVING_MILLIS = { withRoot: 7000, without: 30_000 };
 
 /** Whether a trace ended so recently that some of its spans may not have been sent yet. */
 export function isArriving(trace: FoundTrace): boolean {
-  return Math.abs(Date.now() - startMillis(trace) - nanosOf(trace) / 1e6) < ARRIVING_MILLIS;
+  const age = (trace.askedAt ?? Date.now()) - startMillis(trace) - nanosOf(trace) / 1e6;
+  return Math.abs(age) < ARRIVING_MILLIS[trace.rootServiceName === NO_ROOT ? 'without' : 'withRoot'];
 }
 
 /**

@@ -14,7 +14,7 @@ const KNOWN = ['name', 'resource.service.name', 'status'];
 /** SDKs export every five seconds, so a trace that ended less than this long ago may still be incomplete. */
 const YOUNG_MILLIS = 30_000;
 const AGAIN_MILLIS = [3000, 5000, 22_000];
-/** With more traces than this still arriving, a full list begins {@link SETTLED_SECONDS} ago. */
+/** With more traces than this still arriving, a full list begins {@link SETTLED_SECONDS} before the newest. */
 const MOST_ARRIVING = 5;
 const SETTLED_SECONDS = 10;
 /** The traces that *Show more* adds. */
@@ -93,7 +93,8 @@ export function useSearch(
             setState({ answer, query, range, running: true });
           }
         }
-        const earlier = last.nextPage && isCrowded(last, view) ? await settledPage(request, own.signal) : undefined;
+        const earlier =
+          last.nextPage && isCrowded(last, view) ? await settledPage(request, last, own.signal) : undefined;
         last = earlier?.answer ?? last;
         request.range = earlier?.range ?? range;
         own.end();
@@ -167,12 +168,11 @@ function isCrowded({ traces = [] }: SearchAnswer, { order, arriving }: View): bo
 /** The first page without the traces that are still arriving; undefined if the traffic has only just begun. */
 async function settledPage(
   request: SearchRequest,
+  { traces = [] }: SearchAnswer,
   signal: AbortSignal,
 ): Promise<{ answer: SearchAnswer; range: Range } | undefined> {
-  const range = {
-    start: request.range.start,
-    end: Math.min(request.range.end, Math.floor(Date.now() / 1000) - SETTLED_SECONDS),
-  };
+  const newest = Math.max(...traces.map(startMillis));
+  const range = { start: request.range.start, end: Math.floor(newest / 1000) - SETTLED_SECONDS };
   let answer: SearchAnswer = {};
   for await (const soFar of range.end > range.start ? search({ ...request, range }, signal) : []) {
     answer = soFar;

@@ -301,7 +301,7 @@ class QueryCommandTest {
     @Test
     void namesItsParts() {
         assertThat(Outcome.of("query").err())
-                .startsWith("missing subcommand: search, trace, errors, changes, tags, values, metrics");
+                .startsWith("missing subcommand: search, trace, errors, changes, map, tags, values, metrics");
         assertThat(Outcome.of("query", "--help").out()).contains("search", "trace", "tags", "metrics");
     }
 }

@@ -57,6 +57,21 @@ class FirstScreenTest {
     }
 
     @Test
+    void aSlowAnswerDoesNotMakeItsTracesLookComplete(Browser browser) {
+        open(browser, "Map", "");
+        browser.run(
+                """
+                const [quick, later] = [window.fetch, Date.now() + 40000];
+                window.fetch = (address, options) => {
+                  if (address.includes('/Search')) Date.now = () => later;
+                  return quick(address, options);
+                };
+                """);
+        browser.click("nav a", "Search");
+        browser.see(".found > li:first-child", "Whole");
+    }
+
+    @Test
     void tracesThatAreStillArrivingAreShownOnRequest(Browser browser) {
         open(browser, "Search", "");
         browser.see(".found > li:first-child", "Whole");

@@ -63,7 +63,7 @@ class JourneyTest {
         assertThat(browser.address()).isEqualTo(address);
 
         browser.click("[aria-label='Search for http.response.status_code with this value']", "+");
-        browser.see("#query", "} && { span.http.response.status_code = 503 }");
+        browser.see("#query", "\"failed\" && span.http.response.status_code = 503 }");
         browser.see(".found", "POST /checkout");
         browser.back();
         browser.see(".details h2", "POST /v2/charges");
