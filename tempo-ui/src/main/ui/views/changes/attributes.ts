@@ -64,7 +64,9 @@ function operationsOf({ findings, tree }: Changes): Operation[] {
       operations.set(key, { service, name, conditions: own?.length ? own : named });
     }
   };
-  for (const finding of findings.slice(0, MOST_FINDINGS)) {
+  // Beside a real change, the attributes of what is always so would be a false lead.
+  const leading = findings[0]?.usual ? findings : findings.filter(({ usual }) => !usual);
+  for (const finding of leading.slice(0, MOST_FINDINGS)) {
     const first = nodes.get(finding.nodes[0] ?? -1);
     for (let node = first; node; node = nodes.get(node.parent ?? -1)) {
       const parent = nodes.get(node.parent ?? -1);

@@ -108,11 +108,4 @@ final class RankTest {
     static double growth(double events, double earlier, double exposure) {
         return (events - exposure * earlier) / Math.sqrt(exposure * (events + earlier));
     }
-
-    /** Values of 0 or 1. */
-    static double[] flags(int set, int count) {
-        double[] flags = new double[count];
-        Arrays.fill(flags, 0, set, 1);
-        return flags;
-    }
 }

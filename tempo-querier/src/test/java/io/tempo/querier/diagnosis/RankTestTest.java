@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.within;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.Arrays;
+
 class RankTestTest {
 
     @Test
@@ -17,7 +19,7 @@ class RankTestTest {
     @Test
     void flagsGiveTheTestOfMantelAndHaenszel() {
         // 30 where 20 are expected, with the hypergeometric variance.
-        assertThat(new RankTest().add(RankTest.flags(30, 100), RankTest.flags(10, 100)).score())
+        assertThat(new RankTest().add(flags(30, 100), flags(10, 100)).score())
                 .isCloseTo(
                         10 / Math.sqrt(100.0 * 100 * 40 * 160 / (200 * 200 * 199)), within(1e-9));
     }
@@ -25,9 +27,14 @@ class RankTestTest {
     @Test
     void aDifferentMixOfStrataIsNoDifference() {
         RankTest test =
-                new RankTest()
-                        .add(RankTest.flags(90, 100), RankTest.flags(9, 10))
-                        .add(RankTest.flags(1, 10), RankTest.flags(10, 100));
+                new RankTest().add(flags(90, 100), flags(9, 10)).add(flags(1, 10), flags(10, 100));
         assertThat(test.score()).isCloseTo(0, within(1e-9));
+    }
+
+    /** Values of 0 or 1. */
+    private static double[] flags(int set, int count) {
+        double[] flags = new double[count];
+        Arrays.fill(flags, 0, set, 1);
+        return flags;
     }
 }
