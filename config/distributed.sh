@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Builds the checkout, and runs a Kafka broker and one process of each component on this machine until Ctrl-C.
-# Needs a JDK 25 and about 3 GB of memory, but no Docker. --help lists the options.
+# Needs about 3 GB of memory, but no Docker. --help lists the options.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-JAVA_HOME=$(/usr/libexec/java_home -F -v 25 2> /dev/null || "$root/.ci/find-jdk")
+JAVA_HOME=$("$root/.ci/find-jdk")
 export JAVA_HOME
 java=$JAVA_HOME/bin/java
 echo "building; the first time takes a few minutes" >&2
-output=$(cd "$root" && "$(command -v mvn || echo ./mvnw)" -q -B -DskipTests -P-train \
+output=$("$root/build" -q -B -DskipTests -P-train \
   -pl tests/servers/kafka,tempo-app,benchmarks -am package 2>&1) || { echo "$output" >&2; exit 1; }
 exec "$java" -Xmx64m -jar "$root/benchmarks/target/benchmarks.jar" components --serve \
   --kafka-jars="$root/tests/servers/kafka/target/lib" "$@" -- "$java" -jar "$root/tempo-app/target/tempo.jar"

@@ -1,0 +1,143 @@
+package io.tempo.launcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.hash.Hashing;
+import com.sun.net.httpserver.HttpServer;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The README's commands, with a local download server, and scripts in place of Java and Maven. */
+@EnabledOnOs({OS.LINUX, OS.MAC})
+final class JdkSetupTest {
+
+    @TempDir private Path folder;
+
+    private final Map<String, String> environment = new HashMap<>();
+    private final AtomicInteger downloads = new AtomicInteger();
+    private volatile byte[] archive;
+    private HttpServer mirror;
+
+    @BeforeEach
+    void setUpAMachineWithoutJava() throws Exception {
+        for (String name : List.of("tempo", "build", ".ci/find-jdk", ".ci/install-jdk")) {
+            script(name, Files.readString(Path.of("..", name)));
+        }
+        script("bin/javac", "exit 127");
+        script("bin/mvn", "echo '[INFO] Building model [1/2]'; echo \"mvn $* on $JAVA_HOME\"");
+        environment.put("PATH", folder.resolve("bin") + ":/usr/bin:/bin");
+        environment.put("HOME", folder.resolve("my home").toString());
+        environment.put("TEMPO_JDK_FOLDERS", folder.resolve("jvm").toString());
+
+        jdk("temurin", 25);
+        run(0, "tar -czf jdk.tar.gz temurin");
+        archive = Files.readAllBytes(folder.resolve("jdk.tar.gz"));
+        Files.writeString(
+                folder.resolve(".ci/jdk.sha256"),
+                Files.readString(Path.of("../.ci/jdk.sha256"))
+                        .replaceAll("[0-9a-f]{64}", Hashing.sha256().hashBytes(archive).toString()));
+        mirror = HttpServer.create(new InetSocketAddress("localhost", 0), 0);
+        mirror.createContext(
+                "/",
+                exchange -> {
+                    try (exchange) {
+                        downloads.incrementAndGet();
+                        exchange.sendResponseHeaders(archive.length == 0 ? 404 : 200, 0);
+                        exchange.getResponseBody().write(archive);
+                    }
+                });
+        mirror.start();
+        environment.put("TEMPO_JDK_MIRROR", "http://localhost:" + mirror.getAddress().getPort());
+    }
+
+    @AfterEach
+    void stopMirror() {
+        mirror.stop(0);
+    }
+
+    @Test
+    void bothCommandsShareOneDownload() throws Exception {
+        assertThat(run(0, "./tempo demo"))
+                .contains("Downloading Temurin", "model [1/2]")
+                .containsPattern("java 25 -jar .*tempo.jar demo");
+        assertThat(run(0, "./build verify")).containsPattern("mvn verify on .*/.jdks/temurin-25");
+        assertThat(downloads).hasValue(1);
+    }
+
+    @Test
+    void java17IsNotEnough() throws Exception {
+        environment.put("JAVA_HOME", jdk("jvm/17", 17));
+        assertThat(run(0, "./build verify")).containsPattern("mvn verify on .*/.jdks/temurin-25");
+    }
+
+    @Test
+    void takesTheOldestSufficientJdkUnlessOneIsNamed() throws Exception {
+        String newer = jdk("jvm/a", 26);
+        String older = jdk("jvm/b", 25);
+        assertThat(run(0, "./build verify")).contains("on " + older);
+        environment.put("JAVA_HOME", newer);
+        assertThat(run(0, "./build verify")).contains("on " + newer);
+        assertThat(downloads).hasValue(0);
+    }
+
+    @Test
+    void aForbiddenDownloadGivesTheInstallCommand() throws Exception {
+        environment.put("TEMPO_JDK_DOWNLOAD", "false");
+        assertThat(run(1, "./tempo demo")).contains("forbids a download", "apt install");
+        assertThat(downloads).hasValue(0);
+    }
+
+    @Test
+    void aBadDownloadLeavesNothing() throws Exception {
+        archive = new byte[] {1};
+        assertThat(run(1, "./build verify")).contains("checksum", "apt install");
+        archive = new byte[0];
+        assertThat(run(1, "./build verify")).contains("the download failed", "apt install");
+        assertThat(folder.resolve("my home/.jdks")).isEmptyDirectory();
+    }
+
+    @Test
+    void aFailedBuildShowsItsOutputAndStartsNothing() throws Exception {
+        jdk("jvm/25", 25);
+        script("bin/mvn", "echo 'cannot find symbol'; exit 1");
+        assertThat(run(1, "./tempo demo")).contains("cannot find symbol").doesNotContain("java 25");
+    }
+
+    private String jdk(String home, int version) throws IOException {
+        script(home + "/bin/java", "echo java " + version + " \"$@\"");
+        script(home + "/bin/javac", "");
+        Files.writeString(folder.resolve(home + "/release"), "JAVA_VERSION=\"" + version + ".0\"");
+        return folder.resolve(home).toString();
+    }
+
+    private void script(String name, String text) throws IOException {
+        Path file = folder.resolve(name);
+        Files.createDirectories(file.getParent());
+        assertThat(Files.writeString(file, text).toFile().setExecutable(true)).isTrue();
+    }
+
+    private String run(int exitCode, String command) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("sh", "-c", command).directory(folder.toFile());
+        builder.redirectErrorStream(true).environment().clear();
+        builder.environment().putAll(environment);
+        Process process = builder.start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isEqualTo(exitCode);
+        return output;
+    }
+}
