@@ -32,6 +32,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.propertiesEncoding>UTF-8</project.build.propertiesEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
+    <!-- With -Dtest and -am, most modules have no such test. -->
+    <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
 
     <version.armeria>1.36.0</version.armeria>
     <version.grpc>1.82.2</version.grpc>
@@ -349,4 +351,22 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Leaves out property tests and the tag "slow". Modules whose tests need servers or browsers skip them all. -->
+    <profile>
+      <id>quick</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <excludedGroups>slow</excludedGroups>
+              <excludes><exclude>**/*Properties.java</exclude><exclude>**/*$*</exclude></excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -78,4 +78,11 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>quick</id>
+      <properties><skipTests>true</skipTests></properties>
+    </profile>
+  </profiles>
 </project>

@@ -59,4 +59,11 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>quick</id>
+      <properties><skipTests>true</skipTests></properties>
+    </profile>
+  </profiles>
 </project>

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.Eventually;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 
+@Tag("slow")
 final class OutOfMemoryTest {
 
     @Test

@@ -21,6 +21,7 @@ import io.tempo.core.testing.TestBlocks;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
 
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,7 @@ import java.util.UUID;
 
 /** Kills a process that takes spans, again and again, without warning. */
 @Order(2)
+@Tag("slow")
 class KillTest {
 
     private static final Instant START = Instant.parse("2026-05-01T12:00:00Z");

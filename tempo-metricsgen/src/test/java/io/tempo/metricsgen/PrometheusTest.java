@@ -21,6 +21,7 @@ import io.tempo.metricsgen.series.SampleSink;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** A real Prometheus receives the series correctly, by remote write and by scraping. */
+@Tag("slow")
 class PrometheusTest {
 
     private static Server pages;

@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.Eventually;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
+@Tag("slow")
 class KillTest {
 
     private static final Pattern WRITTEN = Pattern.compile("written (\\d+)\\.");

@@ -72,7 +72,7 @@ final class QueryOverloadTest {
     @AutoClose private final TempoClient client = new TempoClient(apiPort, otlpPort);
 
     @Test
-    void ingestGoesOnAndEachQueryIsAnsweredOrRefused(@TempDir Path folder) throws Exception {
+    void ingestGoesOnAndAtLeastHalfOfTheQueriesAreAnswered(@TempDir Path folder) throws Exception {
         try (ChildJvm tempo = start(folder);
                 ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             client.awaitReady(tempo);
@@ -85,16 +85,21 @@ final class QueryOverloadTest {
                 String tenant = i % 5 == 0 ? "b" : "a";
                 answers.add(clients.submit(() -> client.get(query, TENANT, tenant)));
             }
+            int answered = 0;
             for (Future<HttpResponse<String>> future : answers) {
                 push("b", 10);
                 assertThat(client.get("/ready").statusCode()).isEqualTo(200);
                 HttpResponse<String> answer = future.get();
                 assertThat(answer.headers().firstValue("x-tempo-partial")).isEmpty();
-                if (answer.statusCode() != 200) {
+                if (answer.statusCode() == 200) {
+                    answered++;
+                } else {
                     assertThat(answer.statusCode()).as(answer.body()).isIn(422, 429);
                     assertThat(answer.body()).contains("memory");
                 }
             }
+
+            assertThat(answered).as("answered queries").isGreaterThanOrEqualTo(CLIENTS / 2);
 
             tempo.passes("queries hold nothing, and the backend has caught up", this::checkIdle);
             assertThat(client.json(COMPARE + range, TENANT, "a").path("series")).isNotEmpty();

@@ -3,6 +3,7 @@ package io.tempo.core.testing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -10,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 @Order(1)
+@Tag("slow")
 class PrometheusServerTest {
 
     /** It scrapes itself; the scraped samples survive {@code kill}. */

@@ -10,6 +10,7 @@ import io.tempo.core.storage.bucket.BucketStoreContract;
 import io.tempo.core.testing.S3Faults.Refusal;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Against Azurite. */
+@Tag("slow")
 class AzureObjectStoreTest extends BucketStoreContract {
 
     @BeforeAll

@@ -12,12 +12,14 @@ import io.tempo.core.testing.S3TestServer;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.util.Base64;
 
 /** What configuration adds to requests, as a server sees it. */
+@Tag("slow")
 class RequestHeadersTest {
 
     private static final String SSE = "x-amz-server-side-encryption";

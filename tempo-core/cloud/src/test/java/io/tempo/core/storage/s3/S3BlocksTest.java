@@ -22,6 +22,7 @@ import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.Traces;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ import java.util.Random;
 import java.util.UUID;
 
 /** Blocks that are written, listed, marked and read over a line on which much goes wrong. */
+@Tag("slow")
 class S3BlocksTest {
 
     private static final TenantId TENANT = new TenantId("t");

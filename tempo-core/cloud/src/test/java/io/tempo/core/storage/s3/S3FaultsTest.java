@@ -15,6 +15,7 @@ import io.tempo.core.testing.S3TestServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Harm between the store and the server: nothing is lost, nothing is done by halves. */
 @Order(1)
+@Tag("slow")
 class S3FaultsTest {
 
     /** Longer than any answer takes that comes at all. */

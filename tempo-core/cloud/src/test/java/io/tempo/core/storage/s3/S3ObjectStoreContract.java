@@ -10,6 +10,7 @@ import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.testing.ObjectStoreContract;
 import io.tempo.core.testing.S3TestServer;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import software.amazon.awssdk.services.s3.model.S3Object;
@@ -26,6 +27,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /** What every store promises, and what is special about a bucket. */
+@Tag("slow")
 abstract class S3ObjectStoreContract extends ObjectStoreContract {
 
     private String bucket;

@@ -11,6 +11,7 @@ import io.tempo.core.testing.TestCertificates;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.TrustManagerFactory;
 
 /** TLS in front of the test server, with a certificate for another name that nobody else knows. */
+@Tag("slow")
 class S3TlsTest {
 
     @TempDir private static Path folder;

@@ -14,6 +14,7 @@ import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -318,6 +319,7 @@ class SharedStateTest {
     }
 
     @Test
+    @Tag("slow")
     void inAFolderWhoeverIsKilledIsFollowedAtOnce() throws IOException {
         Path folder = directory.resolve("store");
         try (ChildJvm child =
