@@ -59,6 +59,8 @@ live_store:
   shutdown_marker_dir: ./tempo-data/live-store/shutdown-marker
   # How long a finished block is also kept here, where it is searched fastest.
   # complete_block_timeout: 20m
+  # Memory for one tenant's spans that are in no block yet. With 0, the limit follows the heap.
+  # max_live_traces_bytes: 0
 
 overrides:
   defaults:

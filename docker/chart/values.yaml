@@ -16,7 +16,7 @@ tempo:
     backend_worker: {compaction: {block_retention: 336h}}
     backend_scheduler: {provider: {compaction: {compaction: {block_retention: 336h}}}}
     query_frontend: {metrics: {max_duration: 336h}}
-# The heap follows the limit, or the node's size if there is none.
+# The heap is 60% of the memory limit (half below 640Mi). Without a limit it follows the node's processors and memory.
 distributor:
   resources: {limits: {memory: 512Mi}}
   terminationGracePeriodSeconds: 90

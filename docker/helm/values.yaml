@@ -44,7 +44,7 @@ persistence:
   size: 20Gi
   storageClass: ""
 
-# Of every workload. The heap follows the memory.
+# Settings of every workload. The heap is 60% of the memory (half below 640Mi); docs/deployment.md has the sizing.
 defaults:
   replicas: 1
   cpu: ""       # default: 1 for single and peers, 250m for a component

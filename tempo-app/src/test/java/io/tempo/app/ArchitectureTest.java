@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The arrows between packages, as {@code docs/architecture.md} draws them. */
+/** The arrows between packages, as {@code docs/internals/modules.md} lists them. */
 class ArchitectureTest {
 
     private static final String DISTRIBUTOR = "io.tempo.distributor..";

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * what a span did and how it ended. Lists are keys of span attributes, the preferred one first.
  *
  * <p>Indexes store outcomes. A change that gives a span another outcome needs new versions of the
- * rollups and of the flat table's column; see docs/index-format.md.
+ * rollups and of the flat table's column; see docs/internals/index-format.md.
  */
 public final class Conventions {
 

@@ -5,6 +5,6 @@
  * <p>Each row group has its own table. Its rows are sorted ({@code FlatOrder}) and cut into
  * <em>chunks</em>. A column has one page of numbers for each chunk; most numbers are <em>codes</em>
  * of a dictionary. Fields of traces stay in the block, where they are flat already. {@code
- * docs/index-format.md} has the layout.
+ * docs/internals/index-format.md} has the layout.
  */
 package io.tempo.core.index.flat;
