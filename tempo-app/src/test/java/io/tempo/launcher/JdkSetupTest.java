@@ -50,7 +50,8 @@ final class JdkSetupTest {
         Files.writeString(
                 folder.resolve(".ci/jdk.sha256"),
                 Files.readString(Path.of("../.ci/jdk.sha256"))
-                        .replaceAll("[0-9a-f]{64}", Hashing.sha256().hashBytes(archive).toString()));
+                        .replaceAll(
+                                "[0-9a-f]{64}", Hashing.sha256().hashBytes(archive).toString()));
         mirror = HttpServer.create(new InetSocketAddress("localhost", 0), 0);
         mirror.createContext(
                 "/",
