@@ -72,7 +72,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
     private static final long LEAST_HEAP_MEGABYTES = 640;
 
     /** What ingest and queries need to keep a processor busy. */
-    private static final long MEGABYTES_PER_PROCESSOR = 768;
+    private static final long MEGABYTES_PER_PROCESSOR = 704;
 
     /** A larger heap has no compressed references, and so no start-up cache. */
     private static final long MAX_HEAP_MEGABYTES = 30 << 10;

@@ -50,7 +50,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private static final Duration RETRY_LATER = Duration.ofSeconds(10);
 
     /** How long a request waits for blocks to be written; a refusal would cost its sender more. */
-    private static final Duration LONGEST_DELAY = Duration.ofMillis(500);
+    private static final Duration LONGEST_DELAY = Duration.ofSeconds(3);
 
     private final LiveStoreSettings settings;
 

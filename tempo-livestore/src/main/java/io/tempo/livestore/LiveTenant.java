@@ -138,7 +138,8 @@ final class LiveTenant {
     record Logged(SegmentLog log, long position) {}
 
     /**
-     * Waits while full segments queue up behind those that are being written. More spans would only
+     * Waits while full segments queue up behind those that are being written, or use up the memory.
+     * More spans would only
      * take memory and the writers' processors, until requests are refused.
      *
      * @param most it returns after this time at the latest
@@ -165,7 +166,7 @@ final class LiveTenant {
         lock.lock();
         try {
             return completions > 0
-                    && cut.size() > settings.completeBlockConcurrency()
+                    && (cut.size() > settings.completeBlockConcurrency() || context.memory().isInReserve())
                     && memoryBytes - headMemoryBytes > settings.maxHeadMemoryBytes();
         } finally {
             lock.unlock();

@@ -84,19 +84,21 @@ final class BlockIndexReader {
     }
 
     /**
-     * The rows of a row group in which a condition may hold; empty if there are none. For stored
-     * blocks the query-frontend has asked this already.
+     * The rows of a row group in which a condition may hold in a window; empty if there are none.
+     * For stored blocks the query-frontend has asked this already.
      */
-    Optional<Stripes> matching(int rowGroup, Condition condition) {
-        return read(index -> Optional.of(matching(new IndexSearch(index), rowGroup, condition)))
+    Optional<Stripes> matching(int rowGroup, IndexSearch.Window window, Condition condition) {
+        return read(index ->
+                        Optional.of(matching(new IndexSearch(index), rowGroup, window, condition)))
                 .orElse(Optional.of(Stripes.ALL));
     }
 
-    private static Optional<Stripes> matching(IndexSearch search, int rowGroup, Condition condition)
+    private static Optional<Stripes> matching(
+            IndexSearch search, int rowGroup, IndexSearch.Window window, Condition condition)
             throws IOException {
         BitSet one = new BitSet();
         one.set(rowGroup);
-        return search.matching(one, IndexSearch.Window.NONE, condition).isEmpty()
+        return search.matching(one, window, condition).isEmpty()
                 ? Optional.empty()
                 : Optional.of(search.stripes(one, condition).getOrDefault(rowGroup, Stripes.ALL));
     }

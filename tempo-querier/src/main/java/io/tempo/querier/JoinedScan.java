@@ -4,6 +4,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.memory.Purpose;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.search.SearchRequest;
@@ -15,8 +16,10 @@ import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.TableVisitor;
 import io.tempo.querier.job.Task;
 
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /** Gives the batches of a job's split traces to its visitor. For one thread. */
@@ -27,6 +30,7 @@ final class JoinedScan implements TraceBatches.Visitor {
     private final Task.OfTables<?> task;
     private final TableVisitor<?> visitor;
     private final JobResources job;
+    private final List<TraceBatches.Share> shares;
     private final SearchStats stats;
     private final Unreadable unreadable;
     private final List<MatchingTraces> partFilters;
@@ -35,11 +39,13 @@ final class JoinedScan implements TraceBatches.Visitor {
             Task.OfTables<?> task,
             TableVisitor<?> visitor,
             JobResources job,
+            List<TraceBatches.Share> shares,
             SearchStats stats,
             Unreadable unreadable) {
         this.task = task;
         this.visitor = visitor;
         this.job = job;
+        this.shares = shares;
         this.stats = stats;
         this.unreadable = unreadable;
         this.partFilters = PartTests.filtersOf(task);
@@ -102,8 +108,29 @@ final class JoinedScan implements TraceBatches.Visitor {
     }
 
     @Override
-    public void tooLarge(TraceId trace) {
+    public void tooLarge(TraceId trace) throws IOException {
+        for (MatchingTraces filter : partFilters) {
+            if (!mayPass(TraceIds.of(List.of(trace)), filter)) {
+                return;
+            }
+        }
         unreadable.add(
                 "trace %s is too large to be assembled from its parts".formatted(trace.toHex()));
+    }
+
+    /**
+     * Tests a trace part by part, so that it makes only those answers partial that it may be in.
+     */
+    private boolean mayPass(TraceIds trace, MatchingTraces filter) throws IOException {
+        for (TraceBatches.Share share : shares) {
+            if (share.traces().contains(trace.last())) {
+                Optional<List<TraceTable>> parts = share.place().parts(trace, nextBatch());
+                if (parts.isEmpty()
+                        || parts.get().stream().anyMatch(part -> !filter.find(part).isEmpty())) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 }

@@ -36,7 +36,9 @@ final class PartsRun {
     private static final long MAX_BYTES = 8 << 20;
 
     /** Reserved for the ids of a place that are in memory at a time: of two row groups. */
-    private static final long PLACE_BYTES = 2 << 20;
+    private static final long PLACE_BYTES = 512 << 10;
+
+    private static final int MAX_RESERVED_PLACES = 64;
 
     private final long began = System.nanoTime();
     private final JobResources job;
@@ -70,8 +72,7 @@ final class PartsRun {
     /** The split traces of each place; see {@link SplitFinder#find}. */
     List<TraceIds> split(List<Place> places, int targets, long maxParts) {
         try {
-            job.begin(
-                    Purpose.SCAN, Math.min(PLACE_BYTES * places.size(), SplitFinder.MEMORY_BYTES));
+            job.begin(Purpose.SCAN, PLACE_BYTES * Math.min(places.size(), MAX_RESERVED_PLACES));
             SplitFinder.Found found =
                     SplitFinder.find(places, targets, maxParts, job, job::isCancelled);
             found.failures().forEach(unreadable::add);

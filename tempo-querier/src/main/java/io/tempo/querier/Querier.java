@@ -133,6 +133,8 @@ public final class Querier implements JobRunner {
 
     private void visit(TableRun run, Scope scope, JobControl control) {
         switch (scope) {
+            case Scope.Shares all when all.isOneBlock() ->
+                    run.visit(shares(all, control, run.unreadable()).getFirst());
             case Scope.Shares all -> run.join(shares(all, control, run.unreadable()));
             case Scope.Live live -> run.visit(live.part());
             case Scope.LocalBlock local -> run.visit(local);

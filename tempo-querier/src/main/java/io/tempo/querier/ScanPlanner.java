@@ -79,7 +79,7 @@ final class ScanPlanner {
         this.partTests = partTests;
         this.stats = stats;
         this.flatQuery = task.flatQuery().filter(_ -> subset.sample().isAll());
-        this.filters = PartTests.pipelinesOf(task);
+        this.filters = task.canFail() ? List.of() : PartTests.pipelinesOf(task);
         this.flatFilters = filters.stream().map(FlatQuery::ofConditions).toList();
     }
 

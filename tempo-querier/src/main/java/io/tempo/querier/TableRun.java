@@ -29,8 +29,10 @@ import io.tempo.querier.job.TraceSubset;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -118,14 +120,14 @@ final class TableRun {
 
     void visit(Scope.LocalBlock local) {
         BlockIndexReader index = BlockIndexReader.ofLocal(local.part());
-        Condition condition = task.usesIndex() ? task.condition() : Condition.ALWAYS;
+        Condition condition = task.condition();
         try {
             BlockReader block = local.part().reader();
             for (int g = local.fromRowGroup(); g < local.toRowGroup(); g++) {
                 Optional<Stripes> stripes =
-                        condition.equals(Condition.ALWAYS)
-                                ? Optional.of(Stripes.ALL)
-                                : index.matching(g, condition);
+                        task.usesIndex()
+                                ? index.matching(g, task.window(), condition)
+                                : Optional.of(Stripes.ALL);
                 if (stripes.isEmpty()) {
                     steps.merge("excluded by the index", 1, Integer::sum);
                     count(block.table(g));
@@ -166,7 +168,7 @@ final class TableRun {
                 case ScanPlanner.Flat(FlatScan scan, _) -> {
                     scan.readAhead(task.startNanos(), task.endNanos());
                     job.begin(Purpose.SCAN, scan.memoryBytes());
-                    scan.forEach(batch -> visitor.visit(batch, new SearchStats()));
+                    visitor.visit(scan, block.meta());
                     stats.add(table.traceCount(), scan.spans(), scan.bytesRead());
                     count(table);
                 }
@@ -238,11 +240,24 @@ final class TableRun {
         join(places.stream().map(place -> new TraceBatches.Share(place, drawn)).toList());
     }
 
+    /** Looks at the parts of some traces as a block has them. */
+    void visit(TraceBatches.Share share) {
+        try {
+            Deque<TraceTable> unread = new ArrayDeque<>(share.place().parts(share.traces(), job).orElseThrow());
+            while (!unread.isEmpty()) {
+                TraceTable table = unread.remove();
+                scan(_ -> table);
+            }
+        } catch (IOException e) {
+            unreadable.add(e);
+        }
+    }
+
     /** Looks at split traces, each as a whole. */
     void join(List<TraceBatches.Share> shares) {
         try {
             new TraceBatches(shares, TraceBatches.MAX_BYTES, job::isCancelled)
-                    .forEach(new JoinedScan(task, visitor, job, stats, unreadable));
+                    .forEach(new JoinedScan(task, visitor, job, shares, stats, unreadable));
         } catch (IOException e) {
             unreadable.add(e);
         } finally {

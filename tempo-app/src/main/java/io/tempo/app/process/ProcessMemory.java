@@ -44,7 +44,9 @@ final class ProcessMemory implements AutoCloseable {
         this.multitenant = multitenant;
         this.metrics = metrics;
         // A collector without fixed generations still needs room for young objects.
-        long usable = (long) (USABLE * Math.min(heap.oldCapacityBytes(), heapBytes * 8 / 9));
+        long old =
+                heap.oldCapacityBytes() < heapBytes ? heap.oldCapacityBytes() : heapBytes * 3 / 4;
+        long usable = (long) (USABLE * Math.min(old, heapBytes * 8 / 9));
         this.pool =
                 new MemoryPool(
                         usable - Math.min(BASE_BYTES, usable / 4),
@@ -80,7 +82,9 @@ final class ProcessMemory implements AutoCloseable {
 
     /** As {@link MemoryPool#addCache}. */
     void addCache(MemoryShare share, LongConsumer resize) {
-        pool.addCache(bytes(share), resize);
+        // Every job needs a footer, and that of a large block takes longer to read than the job.
+        long least = share == MemoryShare.READER_CACHE ? bytes(share) : 0;
+        pool.addCache(bytes(share), left -> resize.accept(left == 0 ? 0 : Math.max(least, left)));
     }
 
     void start() {

@@ -122,7 +122,7 @@ final class MergeSelection {
     /** Each merge of these costs a new index too, and saves queries little. */
     private static boolean waitsForMore(Candidate first) {
         return first.group.level > 0
-                || (first.group.isActive() && IndexStore.isIndexedEarly(first.meta));
+                || (first.group.isActive() && first.meta.size() >= IndexStore.LEAST_EARLY_BYTES);
     }
 
     /**

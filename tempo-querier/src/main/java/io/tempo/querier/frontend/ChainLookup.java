@@ -1,6 +1,7 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.split.Place;
 import io.tempo.core.split.TraceChains;
 import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
@@ -36,7 +37,8 @@ final class ChainLookup {
         TraceChains<PlaceShare> chains =
                 new TraceChains<>(
                         places.filter(place -> !searched.contains(place.key())).toList(),
-                        PlaceShare::times);
+                        PlaceShare::times,
+                        Place::areNeighbours);
         parts.forEach(part -> chains.add(part.with(TraceIds.NONE), part.traces()));
         for (var lookups = chains.next(); !lookups.isEmpty(); lookups = chains.next()) {
             List<PlannedJob> jobs = new ArrayList<>();

@@ -1,5 +1,7 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.math.LongMath;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.index.search.Condition;
@@ -48,6 +50,9 @@ final class SplitPlanner {
     private final List<PlaceShare> places = new ArrayList<>();
     private final List<PlannedJob> jobs = new ArrayList<>();
 
+    /** False for stretched blocks whose index shows that their spans are at other times. */
+    private Predicate<BlockMeta> hasTracesNearWindow = _ -> true;
+
     private SplitPlanner(QuerySession session, Task.OfTables<?> task) {
         this.session = session;
         this.task = task;
@@ -93,11 +98,29 @@ final class SplitPlanner {
     /** The smallest set of targets. Also drops the places that are too far away to matter. */
     private List<PlaceShare> targets() throws InterruptedException {
         long end = endNanos();
+        if (task.usesIndex()) {
+            List<BlockMeta> stretched =
+                    where(
+                                    place ->
+                                            Place.isStretched(place.times())
+                                                    && Place.areNear(place.times(), window()))
+                            .stream()
+                            .flatMap(place -> place.stored().stream())
+                            .toList();
+            long reach = Place.REACH.toNanos();
+            hasTracesNearWindow =
+                    session.selector()
+                            .mayOverlap(
+                                    stretched,
+                                    Math.max(0, task.startNanos() - reach),
+                                    LongMath.saturatedAdd(task.endNanos(), reach));
+        }
         List<PlaceShare> targets =
                 where(
                         place ->
                                 place.times().min() <= end
                                         && place.times().max() >= task.startNanos());
+        targets = targets.stream().filter(this::isNearWindow).toList();
         if (targets.isEmpty()) {
             return targets;
         }
@@ -182,13 +205,28 @@ final class SplitPlanner {
         }
     }
 
+    /** In the middle of a stretched place, only the spans at the query's time matter. */
+    private boolean areCompared(PlaceShare a, PlaceShare b) {
+        return Place.areNeighbours(a.times(), b.times())
+                || (Place.areNear(a.times(), b.times()) && isNearWindow(a) && isNearWindow(b));
+    }
+
+    private boolean isNearWindow(PlaceShare place) {
+        return Place.areNear(place.times(), window())
+                && place.stored().map(hasTracesNearWindow::test).orElse(true);
+    }
+
+    private Bounds window() {
+        return new Bounds(task.startNanos(), task.endNanos());
+    }
+
     private void addJob(List<PlaceShare> targets) {
         Map<Object, PlaceShare> compared = new LinkedHashMap<>();
         targets.forEach(target -> compared.put(target.key(), target));
         Bounds times = PlaceShare.timesOf(targets);
         List<PlaceShare> near = where(place -> Place.areNear(place.times(), times));
         for (PlaceShare place : near) {
-            if (targets.stream().anyMatch(target -> Place.areNear(target.times(), place.times()))) {
+            if (targets.stream().anyMatch(target -> areCompared(target, place))) {
                 compared.putIfAbsent(place.key(), place);
             }
         }

@@ -150,5 +150,10 @@ public sealed interface Scope {
         public Shares {
             shares = List.copyOf(shares);
         }
+
+        /** Whether there is nothing to join. */
+        public boolean isOneBlock() {
+            return shares.size() == 1 && shares.getFirst().place().block().isPresent();
+        }
     }
 }

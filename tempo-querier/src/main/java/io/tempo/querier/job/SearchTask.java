@@ -40,6 +40,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final TraceSearch search;
     private final TraceOrder order;
     private final boolean usesIndex;
+    private final boolean canFail;
     private final boolean needsWholeTraces;
     private final LongPredicate durations;
     private final Supplier<List<Pipeline>> partFilters;
@@ -107,6 +108,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.search = SearchExecutor.of(query);
                 this.order = TraceOrder.of(query.hints());
                 this.usesIndex = query.hints().usesIndex();
+                this.canFail = query.body() instanceof Pipeline all && Conditions.canFail(all);
                 this.condition = () -> Conditions.of(query);
                 this.needsWholeTraces = SpanRelations.needsWholeTraces(query);
                 this.partFilters = () -> SpanRelations.partFilters(query);
@@ -116,6 +118,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 TagSearch byTags = new TagSearch(tags.tags(), tags.minNanos(), tags.maxNanos());
                 this.search = byTags;
                 this.usesIndex = true;
+                this.canFail = false;
                 this.needsWholeTraces =
                         tags.tags().size() > 1 || tags.minNanos() > 0 || tags.maxNanos() > 0;
                 this.partFilters = () -> tags.tags().isEmpty() ? List.of() : byTags.filters();
@@ -217,6 +220,11 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     @Override
     public Condition condition() {
         return condition.get();
+    }
+
+    @Override
+    public boolean canFail() {
+        return canFail;
     }
 
     @Override

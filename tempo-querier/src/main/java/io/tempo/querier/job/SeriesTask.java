@@ -1,7 +1,9 @@
 package io.tempo.querier.job;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.flat.FlatQuery;
+import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
@@ -22,6 +24,12 @@ import java.util.function.LongPredicate;
 
 /** What a metrics query counts and measures. Immutable. */
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
+
+    /** Traces of each side of a comparison: a share is then right within 1.4 points. */
+    private static final int SAMPLE_TRACES = 5_000;
+
+    /** Of a row group, since the data may fill only a little of the time range. */
+    private static final int LEAST_SAMPLE_TRACES = 64;
 
     private final String query;
     private final Query parsed;
@@ -76,6 +84,11 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     }
 
     @Override
+    public boolean canFail() {
+        return plan.filters().stream().anyMatch(filter -> Conditions.canFail(filter.pipeline()));
+    }
+
+    @Override
     public Optional<FlatQuery> flatQuery() {
         return usesIndex() ? FlatQuery.of(plan) : Optional.empty();
     }
@@ -100,6 +113,13 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
         MetricsRequest request = plan.request();
         long step = request.instant() ? 0 : request.axis().stepNanos();
         return List.of("series", query, step, request.maxExemplars());
+    }
+
+    /** A row group's part of the sample, by its part of the time range. */
+    private int sampleSize(BlockMeta block) {
+        long nanos = Math.min(block.endNanos(), endNanos()) - Math.max(block.startNanos(), startNanos());
+        double share = (double) nanos / (endNanos() - startNanos()) / Math.max(1, block.totalRecords());
+        return Math.max(LEAST_SAMPLE_TRACES, (int) (SAMPLE_TRACES * share));
     }
 
     @Override
@@ -134,6 +154,18 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
                 // Twice: arrays are copied when they grow, and when they are added.
                 LongConsumer growth = bytes -> control.hold(all.memoryBytes() + 2 * bytes);
                 all.add(plan.evaluate(table, skipped, stats, control::isCancelled, growth));
+                control.hold(all.memoryBytes());
+            }
+
+            @Override
+            public void visit(FlatScan scan, BlockMeta block) {
+                if (!plan.comparesAttributes()) {
+                    TableVisitor.super.visit(scan, block);
+                    return;
+                }
+                PartialSeries own = plan.empty(bytes -> control.hold(all.memoryBytes() + 2 * bytes));
+                scan.compare(plan, skipped, sampleSize(block), own, control::isCancelled);
+                all.add(own);
                 control.hold(all.memoryBytes());
             }
 

@@ -1,6 +1,8 @@
 package io.tempo.querier.job;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -17,6 +19,11 @@ public interface TableVisitor<A extends Answer> {
 
     /** Looks at a table; what was looked at is added to {@code stats}. */
     void visit(TraceTable table, SearchStats stats);
+
+    /** Looks at the flat table of a row group of a block. */
+    default void visit(FlatScan scan, BlockMeta block) {
+        scan.forEach(batch -> visit(batch, new SearchStats()));
+    }
 
     /** Sets the traces that are left out of the next tables. Tags leave out none. */
     default void skip(TraceIds traces) {}

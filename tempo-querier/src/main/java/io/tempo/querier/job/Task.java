@@ -4,6 +4,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
@@ -42,6 +43,13 @@ public sealed interface Task<A extends Answer> {
         /** Last nanosecond of the window; unix time. */
         long endNanos();
 
+        /** Both, and what has to lie between them. */
+        default IndexSearch.Window window() {
+            IndexSearch.Overlap overlap =
+                    this instanceof SeriesTask ? IndexSearch.Overlap.SPAN_STARTS : IndexSearch.Overlap.TRACES;
+            return new IndexSearch.Window(startNanos(), endNanos(), overlap);
+        }
+
         /** Whether indexes and cached results may be used; false with {@code index=false}. */
         boolean usesIndex();
 
@@ -56,6 +64,11 @@ public sealed interface Task<A extends Answer> {
         /** As {@link io.tempo.core.traceql.SpanRelations#partFilters}. */
         default List<Pipeline> partFilters() {
             return List.of();
+        }
+
+        /** Whether its evaluation can fail on some spans, which an index must then not hide. */
+        default boolean canFail() {
+            return false;
         }
 
         /** Present if the flat tables of indexes may answer in place of the blocks. */

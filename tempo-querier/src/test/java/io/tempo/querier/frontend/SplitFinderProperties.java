@@ -32,7 +32,7 @@ import java.util.UUID;
  */
 final class SplitFinderProperties {
 
-    @Property(tries = 10, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 5, shrinking = ShrinkingMode.OFF)
     void findsTheTracesThatTargetsShareAndComparesBlocksOnce(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         IndexKit kit = new IndexKit();
@@ -42,7 +42,7 @@ final class SplitFinderProperties {
         Map<Place, TraceIds> ids = new HashMap<>();
         for (int i = 0; i < 7; i++) {
             TestSpans spans = new TestSpans();
-            random.longs(random.nextInt(1, 400), 1, 2000)
+            random.longs(random.nextInt(1, 900), 1, 4000)
                     .distinct()
                     .forEach(trace -> spans.begin(trace, 1, 0).time(CutTraces.START, 1).end());
             SpanColumns columns = spans.columns();

@@ -72,7 +72,7 @@ public final class IndexStore {
     private static final long LEAST_REINDEXED_BYTES = 8 << 20;
 
     /** A smaller block is scanned about as fast as its index is read. */
-    private static final long LEAST_EARLY_BYTES = 1 << 20;
+    public static final long LEAST_EARLY_BYTES = 1 << 20;
 
     private final BlockStore blocks;
     private final ObjectStore objects;
@@ -137,9 +137,14 @@ public final class IndexStore {
 
     // ---- writing ----
 
-    /** Whether a block is large enough to get its index from whoever writes it. */
+    /**
+     * Whether a block gets its index from whoever writes it: if it is large enough, or if a wrong
+     * clock has stretched its time range over days, so that queries of all these would scan it.
+     */
     public static boolean isIndexedEarly(BlockMeta meta) {
-        return meta.size() >= LEAST_EARLY_BYTES;
+        return meta.size() >= LEAST_EARLY_BYTES
+                || (meta.compactionLevel() == 0
+                        && Duration.between(meta.startTime(), meta.endTime()).toDays() > 0);
     }
 
     /**

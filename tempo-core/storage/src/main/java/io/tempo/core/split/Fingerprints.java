@@ -4,8 +4,6 @@ import io.tempo.core.model.SeededHash;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 
-import java.util.List;
-
 /**
  * Sorted trace ids in under five bytes each, so that those of an hour stay cached: a hash of each,
  * and every 32nd id whole. An absent id is taken for a present one once in 10^8 times, which only
@@ -48,9 +46,20 @@ public final class Fingerprints {
                 && fences.get(Math.min(before + 1, fences.size() - 1)).compareTo(id) >= 0;
     }
 
-    /** The first id and the last; none if there are no rows. */
-    TraceIds ends() {
-        return fences.isEmpty() ? fences : TraceIds.of(List.of(fences.get(0), fences.last()));
+    /** Whether no id comes after this one. */
+    boolean endsBy(TraceId id) {
+        return fences.isEmpty() || fences.last().compareTo(id) <= 0;
+    }
+
+    /** A row such that all earlier ones have smaller ids. */
+    int rowBefore(TraceId id) {
+        int found = fences.indexOf(id);
+        return Math.max(0, (found >= 0 ? found : -found - 1) - 1) * FENCE_DISTANCE;
+    }
+
+    /** A row from which on all have greater ids. */
+    int rowAfter(TraceId id) {
+        return Math.min(hashes.length, rowBefore(id) + FENCE_DISTANCE + 1);
     }
 
     long memoryBytes() {

@@ -4,14 +4,12 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntPredicate;
 
 /** A hash table of runs of trace ids, which finds those that other runs have too. Immutable. */
 final class IdTable {
-
-    /** Heap bytes for each id, with the id itself. */
-    static final int ID_BYTES = 44;
 
     private final List<TraceIds> runs;
 
@@ -24,18 +22,24 @@ final class IdTable {
     /** A bit for each hash. Nearly all probes miss, and this fits the processor's cache. */
     private final long[] present;
 
+    private final TraceId first;
+    private final TraceId last;
+
     @FunctionalInterface
     interface Matches {
         void add(int run, TraceId id);
     }
 
-    /** No run may be empty. */
+    /** There must be a run, and none may be empty. */
     IdTable(List<TraceIds> runs) {
         this.runs = runs;
+        this.first =
+                runs.stream().map(run -> run.get(0)).min(Comparator.naturalOrder()).orElseThrow();
+        this.last = runs.stream().map(TraceIds::last).max(Comparator.naturalOrder()).orElseThrow();
         this.starts = new int[runs.size() + 1];
         Arrays.setAll(starts, run -> run == 0 ? 0 : starts[run - 1] + runs.get(run - 1).size());
         this.slots = new long[Integer.highestOneBit(3 * starts[runs.size()] + 8)];
-        this.present = new long[slots.length / 8];
+        this.present = new long[slots.length / 4];
         int number = 0;
         for (TraceIds run : runs) {
             for (int row = 0; row < run.size(); row++) {
@@ -50,20 +54,10 @@ final class IdTable {
         }
     }
 
-    /** Whether it has an id from the first of some to the last. */
-    boolean overlaps(TraceIds ends) {
-        return !ends.isEmpty()
-                && runs.stream()
-                        .anyMatch(
-                                run ->
-                                        run.get(0).compareTo(ends.last()) <= 0
-                                                && run.last().compareTo(ends.get(0)) >= 0);
-    }
-
     /** Reports the ids of the wanted runs that are among some fingerprints. */
     void probe(Fingerprints other, IntPredicate wanted, Matches matches) {
         int[] hashes = other.hashes();
-        for (int row = 0; row < hashes.length; row++) {
+        for (int row = other.rowBefore(first), end = other.rowAfter(last); row < end; row++) {
             int hash = hashes[row];
             if ((present[(hash >>> 6) & (present.length - 1)] & 1L << hash) == 0) {
                 continue;

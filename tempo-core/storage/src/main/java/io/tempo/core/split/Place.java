@@ -77,4 +77,26 @@ public interface Place {
         return Math.max(0, Math.max(a.min(), b.min())) - REACH.toNanos()
                 <= Math.min(a.max(), b.max());
     }
+
+    /**
+     * Like {@link #areNear}, for queries. One span with a wrong clock stretches a place over all
+     * others, so only the ends of a stretched range count: the spans arrived at its end, and it
+     * follows the places that end where it begins.
+     */
+    static boolean areNeighbours(Bounds a, Bounds b) {
+        Bounds aEnd = new Bounds(a.max(), a.max());
+        Bounds bEnd = new Bounds(b.max(), b.max());
+        return areNear(arrivals(a), arrivals(b))
+                || areNear(new Bounds(a.min(), a.min()), bEnd)
+                || areNear(new Bounds(b.min(), b.min()), aEnd);
+    }
+
+    private static Bounds arrivals(Bounds times) {
+        return isStretched(times) ? new Bounds(times.max() - REACH.toNanos(), times.max()) : times;
+    }
+
+    /** Whether a range is far longer than the usual compaction window. */
+    static boolean isStretched(Bounds times) {
+        return (double) times.max() - times.min() > 6.0 * REACH.toNanos();
+    }
 }

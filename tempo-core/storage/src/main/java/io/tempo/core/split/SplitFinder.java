@@ -8,36 +8,39 @@ import io.tempo.core.storage.Concurrently;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
  * Finds the traces that have parts in several places. Two blocks are compared once, and the result
- * is cached ({@link SharedTraces}). The ids of the other places are <em>listed</em> in hash tables
- * of a bounded size, which are probed with the {@link Fingerprints} of all places. For one use by
- * one thread.
+ * is cached ({@link SharedTraces}). The ids of the other places are <em>listed</em>: range by range
+ * they fill a hash table, which is probed with the {@link Fingerprints} of all places. Each run of
+ * ids is read once, and a few of each place are in memory at a time. For one use by one thread.
  */
 public final class SplitFinder {
 
-    /** A table is full with so many ids. */
-    private static final int TABLE_IDS = 300_000;
+    /** A table has about so many ids, and fits the processor's cache. */
+    private static final int TABLE_IDS = 32_768;
 
-    /** Heap bytes that a search takes beside its result, about. */
-    public static final long MEMORY_BYTES = 2L * TABLE_IDS * IdTable.ID_BYTES;
+    /** Of a table, for a small place. Fewer ids would often end the range early. */
+    private static final int LEAST_SHARE = 256;
 
     private static final int CONCURRENT_READS = 32;
 
@@ -61,10 +64,19 @@ public final class SplitFinder {
     private static final class Side {
         final Place place;
         final boolean isTarget;
-        final List<Run> runs = new ArrayList<>();
+        int runs;
+        int nextRun;
+
+        /** The runs that were read and not yet compared: ids if it is listed, else fingerprints. */
+        final Deque<TraceIds> ids = new ArrayDeque<>();
+
+        final Deque<Fingerprints> fingerprints = new ArrayDeque<>();
+
+        /** In the first of {@link #ids}. */
+        int position;
 
         /** The traces that it shares with each other side; each pair is in one of the two. */
-        final Map<Side, TraceIds> shared = new HashMap<>();
+        final Map<Side, List<TraceIds>> shared = new HashMap<>();
 
         SharedTraces cached = SharedTraces.UNKNOWN;
 
@@ -82,6 +94,23 @@ public final class SplitFinder {
             return rank < Integer.MAX_VALUE;
         }
 
+        /** Whether it has fewer runs in memory than these, and more to read. */
+        boolean needsRuns(int count) {
+            return ids.size() + fingerprints.size() < count && nextRun < runs && !hasFailed;
+        }
+
+        /** Removes and returns the ids up to one, which is in the first run or before it. */
+        TraceIds takeUpTo(TraceId last) {
+            TraceIds run = ids.element();
+            int found = run.indexOf(last);
+            TraceIds taken = run.slice(position, found >= 0 ? found + 1 : -found - 1);
+            position = (position + taken.size()) % run.size();
+            if (position == 0 && !taken.isEmpty()) {
+                ids.remove();
+            }
+            return taken;
+        }
+
         Optional<BlockMeta> block() {
             return place instanceof BlockPlace block ? Optional.of(block.meta()) : Optional.empty();
         }
@@ -97,23 +126,6 @@ public final class SplitFinder {
                                     block.totalObjects()
                                             + (cached.compared().isEmpty() ? 0 : 1L << 40))
                     .orElse(0L);
-        }
-    }
-
-    private static final class Run {
-        final Side side;
-        final int number;
-
-        /** Its first id and its last; null until they were read. */
-        volatile TraceIds ends;
-
-        Run(Side side, int number) {
-            this.side = side;
-            this.number = number;
-        }
-
-        long expectedIds() {
-            return side.block().map(BlockMeta::totalObjects).orElse(0L) / side.runs.size();
         }
     }
 
@@ -151,33 +163,57 @@ public final class SplitFinder {
     private void compare() throws IOException {
         read(
                 sides,
-                side -> side,
                 side -> {
-                    IntStream.range(0, side.place.runs())
-                            .forEach(run -> side.runs.add(new Run(side, run)));
+                    side.runs = side.place.runs();
                     side.cached =
                             side.place instanceof BlockPlace block
                                     ? block.shared()
                                     : SharedTraces.UNKNOWN;
                 });
         List<Side> listed = chooseListed();
-        // Ids are spread evenly, so a table then has a range of them, and few runs overlap it.
-        List<Run> runs =
-                listed.stream()
-                        .flatMap(side -> side.runs.stream())
-                        .sorted(
-                                Comparator.comparingDouble(
-                                        run -> (double) run.number / run.side.runs.size()))
-                        .toList();
-        for (List<Run> batch : batches(runs, TABLE_IDS)) {
-            probe(batch);
-            if (parts > maxParts) {
+        while (parts <= maxParts) {
+            while (listed.stream().anyMatch(side -> side.needsRuns(1))) {
+                readAhead();
+            }
+            List<Side> open = listed.stream().filter(side -> !side.ids.isEmpty()).toList();
+            if (open.isEmpty()) {
+                read(failures.isEmpty() ? listed : List.of(), this::remember);
                 return;
             }
+            compareRange(open);
         }
-        if (failures.isEmpty()) {
-            read(listed, side -> side, this::remember);
-        }
+    }
+
+    /** Ids are spread evenly, so when one place needs its next run, others soon will. */
+    private void readAhead() throws IOException {
+        read(
+                sides.stream().filter(side -> side.needsRuns(2)).toList(),
+                side -> {
+                    if (side.isListed()) {
+                        readRuns(side, side.place::ids).stream()
+                                .filter(run -> !run.isEmpty())
+                                .forEach(side.ids::add);
+                    } else {
+                        side.fingerprints.addAll(readRuns(side, side.place::fingerprints));
+                    }
+                });
+    }
+
+    private interface RunReader<T> {
+        T read(int run) throws IOException;
+    }
+
+    private <T> Collection<T> readRuns(Side side, RunReader<T> reader) throws IOException {
+        int end =
+                Math.min(
+                        side.runs, side.nextRun + Math.ceilDiv(CONCURRENT_READS / 2, sides.size()));
+        Map<Integer, T> runs = new ConcurrentSkipListMap<>();
+        Concurrently.forEach(
+                IntStream.range(side.nextRun, end).boxed().toList(),
+                CONCURRENT_READS,
+                run -> runs.put(run, reader.read(run)));
+        side.nextRun = end;
+        return runs.values();
     }
 
     /** Takes what is cached, and lists one side of each other pair that matters. */
@@ -213,66 +249,59 @@ public final class SplitFinder {
         return listed;
     }
 
-    private static List<List<Run>> batches(List<Run> runs, long maxIds) {
-        List<List<Run>> batches = new ArrayList<>();
-        long ids = maxIds;
-        for (Run run : runs) {
-            if (ids >= maxIds) {
-                batches.add(new ArrayList<>());
-                ids = 0;
+    /** Compares the lowest ids that some listed sides have left. */
+    private void compareRange(List<Side> open) throws IOException {
+        double total =
+                open.stream()
+                        .mapToDouble(side -> (double) side.runs * side.ids.element().size())
+                        .sum();
+        TraceId last =
+                open.stream()
+                        .map(
+                                side -> {
+                                    TraceIds run = side.ids.element();
+                                    int share = (int) (TABLE_IDS / total * side.runs * run.size());
+                                    return run.get(
+                                            Math.min(
+                                                    run.size() - 1,
+                                                    side.position + Math.max(LEAST_SHARE, share)));
+                                })
+                        .min(Comparator.naturalOrder())
+                        .orElseThrow();
+        Map<Side, TraceIds> taken = new LinkedHashMap<>();
+        open.forEach(side -> taken.put(side, side.takeUpTo(last)));
+        taken.values().removeIf(TraceIds::isEmpty);
+        List<Side> owners = List.copyOf(taken.keySet());
+        IdTable table = new IdTable(List.copyOf(taken.values()));
+        taken.forEach((side, ids) -> probe(table, owners, side, new Fingerprints(ids)));
+        for (Side side : sides) {
+            while (!side.isListed() && (side.needsRuns(1) || !side.fingerprints.isEmpty())) {
+                if (side.fingerprints.isEmpty()) {
+                    readAhead();
+                    continue;
+                }
+                probe(table, owners, side, side.fingerprints.element());
+                if (!side.fingerprints.element().endsBy(last)) {
+                    break;
+                }
+                side.fingerprints.remove();
             }
-            batches.getLast().add(run);
-            ids += run.expectedIds();
         }
-        return batches;
     }
 
-    private void probe(List<Run> batch) throws IOException {
-        Map<Run, TraceIds> ids = new ConcurrentHashMap<>();
-        read(batch, run -> run.side, run -> ids.put(run, run.side.place.ids(run.number)));
-        List<Run> listed =
-                batch.stream()
-                        .filter(run -> !ids.getOrDefault(run, TraceIds.NONE).isEmpty())
-                        .toList();
-        IdTable table = new IdTable(listed.stream().map(ids::get).toList());
-        int first = listed.stream().mapToInt(run -> run.side.rank).min().orElse(Integer.MAX_VALUE);
-        List<Run> others =
-                sides.stream()
-                        .filter(side -> side.rank > first)
-                        .flatMap(side -> side.runs.stream())
-                        .filter(run -> run.ends == null || table.overlaps(run.ends))
-                        .toList();
-        for (List<Run> some : batches(others, 2 * TABLE_IDS)) {
-            Map<Run, Fingerprints> read = new ConcurrentHashMap<>();
-            read(
-                    some,
-                    run -> run.side,
-                    run ->
-                            read.put(
-                                    run,
-                                    ids.containsKey(run) && run.side.block().isEmpty()
-                                            ? new Fingerprints(ids.get(run))
-                                            : run.side.place.fingerprints(run.number)));
-            read.forEach(
-                    (run, fingerprints) -> {
-                        run.ends = fingerprints.ends();
-                        Map<Side, List<TraceId>> found = new HashMap<>();
-                        table.probe(
-                                fingerprints,
-                                own -> listed.get(own).side.rank < run.side.rank,
-                                (own, id) ->
-                                        found.computeIfAbsent(
-                                                        listed.get(own).side,
-                                                        _ -> new ArrayList<>())
-                                                .add(id));
-                        found.forEach((side, traces) -> add(side, run.side, TraceIds.of(traces)));
-                    });
-        }
+    private void probe(IdTable table, List<Side> owners, Side other, Fingerprints fingerprints) {
+        Map<Side, List<TraceId>> found = new HashMap<>();
+        table.probe(
+                fingerprints,
+                run -> owners.get(run).rank < other.rank,
+                (run, id) ->
+                        found.computeIfAbsent(owners.get(run), _ -> new ArrayList<>()).add(id));
+        found.forEach((side, traces) -> add(side, other, TraceIds.of(traces)));
     }
 
     private void add(Side side, Side other, TraceIds traces) {
         if (!traces.isEmpty()) {
-            side.shared.merge(other, traces, (a, b) -> a.union(b));
+            side.shared.computeIfAbsent(other, _ -> new ArrayList<>()).add(traces);
             parts += traces.size();
         }
     }
@@ -284,7 +313,10 @@ public final class SplitFinder {
             for (Side other : sides) {
                 if (other.rank > listed.rank && other.place instanceof BlockPlace block) {
                     compared.add(block.meta().blockId());
-                    byBlock.compute(block.meta().blockId(), (_, _) -> listed.shared.get(other));
+                    if (listed.shared.containsKey(other)) {
+                        byBlock.put(
+                                block.meta().blockId(), TraceIds.union(listed.shared.get(other)));
+                    }
                 }
             }
             place.remember(listed.cached.plus(new SharedTraces(compared, byBlock)));
@@ -292,20 +324,18 @@ public final class SplitFinder {
     }
 
     /** Reads side by side. A place that fails is noted, and not read again. */
-    private <T> void read(List<T> items, Function<T, Side> sideOf, Concurrently.Work<T> work)
-            throws IOException {
+    private void read(List<Side> some, Concurrently.Work<Side> work) throws IOException {
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("the search for split traces was cancelled");
         }
         gate.beforeRead(0);
         Concurrently.forEach(
-                items,
+                some,
                 CONCURRENT_READS,
-                item -> {
-                    Side side = sideOf.apply(item);
+                side -> {
                     try {
                         if (!side.hasFailed) {
-                            work.run(item);
+                            work.run(side);
                         }
                     } catch (IOException | UncheckedIOException e) {
                         side.hasFailed = true;
@@ -322,8 +352,8 @@ public final class SplitFinder {
             side.shared.forEach(
                     (other, traces) -> {
                         if (side.isTarget || other.isTarget) {
-                            found.get(side).add(traces);
-                            found.get(other).add(traces);
+                            found.get(side).addAll(traces);
+                            found.get(other).addAll(traces);
                         }
                     });
         }

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /**
@@ -23,6 +24,7 @@ import java.util.function.Function;
 public final class TraceChains<P> {
     private final List<P> candidates;
     private final Function<P, Bounds> times;
+    private final BiPredicate<Bounds, Bounds> areNear;
     private final Map<P, TraceIds> parts = new LinkedHashMap<>();
     private final Map<P, TraceIds> unfollowed = new HashMap<>();
     private final Map<P, TraceIds> asked = new HashMap<>();
@@ -34,6 +36,15 @@ public final class TraceChains<P> {
      * @param times of a place's spans, in unix nanoseconds
      */
     public TraceChains(Collection<P> candidates, Function<P, Bounds> times) {
+        this(candidates, times, Place::areNear);
+    }
+
+    /** Likewise, with another test of two places' times. */
+    public TraceChains(
+            Collection<P> candidates,
+            Function<P, Bounds> times,
+            BiPredicate<Bounds, Bounds> areNear) {
+        this.areNear = areNear;
         this.candidates = List.copyOf(candidates);
         this.times = times;
     }
@@ -67,7 +78,7 @@ public final class TraceChains<P> {
     private TraceIds unfollowedNear(Bounds range) {
         return TraceIds.union(
                 unfollowed.entrySet().stream()
-                        .filter(part -> Place.areNear(range, times.apply(part.getKey())))
+                        .filter(part -> areNear.test(range, times.apply(part.getKey())))
                         .map(Map.Entry::getValue)
                         .toList());
     }

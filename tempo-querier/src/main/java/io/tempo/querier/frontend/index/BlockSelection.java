@@ -1,6 +1,7 @@
 package io.tempo.querier.frontend.index;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Condition;
@@ -78,6 +79,12 @@ public final class BlockSelection {
         BitSet apply(IndexSearch search, BitSet rowGroups) throws IOException;
     }
 
+    /** Work on an item and its open file. */
+    @FunctionalInterface
+    interface FileRead<T, R> {
+        R apply(T item, IndexFile file) throws IOException;
+    }
+
     /** The row groups of a file that are left, and when their data in the window ends. */
     private record Narrowed(BitSet rowGroups, long[] endNanos) {}
 
@@ -107,20 +114,44 @@ public final class BlockSelection {
 
     /** Adds the file that the catalog names for some of the blocks. */
     void add(IndexFile file, boolean isDayFile, List<BlockMeta> expected) {
-        List<Block> blocks = new ArrayList<>();
-        for (BlockMeta meta : expected) {
-            int member = file.memberOf(meta);
-            if (member >= 0) {
-                blocks.add(new Block(meta, member));
-                Choice choice = choices.get(meta);
-                choice.rowGroupCount = file.members().get(member).rowGroups();
-                choice.rowGroups = new BitSet();
-                choice.rowGroups.set(0, choice.rowGroupCount);
-                choice.scanReason = MAY_MATCH;
-            }
-        }
-        indexed.add(new IndexedBlocks(file, blocks));
+        add(
+                new IndexedBlocks(
+                        () -> file,
+                        file.members(),
+                        expected.stream()
+                                .map(meta -> new Block(meta, file.memberOf(meta)))
+                                .filter(block -> block.member() >= 0)
+                                .toList()));
         dayFiles += isDayFile ? 1 : 0;
+    }
+
+    /** Adds a block's own index without opening it. It takes memory only while it is asked. */
+    void add(IndexEntry entry, BlockMeta meta) {
+        int rowGroups = Math.clamp(meta.totalRecords(), 1, IndexFile.MAX_ROW_GROUPS);
+        List<IndexFile.Member> expected =
+                List.of(
+                        new IndexFile.Member(
+                                meta.blockId(), meta.size(), meta.totalObjects(), 0, rowGroups));
+        IndexedBlocks.Source source =
+                () -> {
+                    IndexFile file = indexes.open(entry);
+                    if (!file.members().equals(expected)) {
+                        throw new IOException(entry.key() + " was made from other data");
+                    }
+                    return file;
+                };
+        add(new IndexedBlocks(source, expected, List.of(new Block(meta, 0))));
+    }
+
+    private void add(IndexedBlocks file) {
+        for (Block block : file.blocks()) {
+            Choice choice = choices.get(block.meta());
+            choice.rowGroupCount = file.member(block).rowGroups();
+            choice.rowGroups = new BitSet();
+            choice.rowGroups.set(0, choice.rowGroupCount);
+            choice.scanReason = MAY_MATCH;
+        }
+        indexed.add(file);
     }
 
     /** The blocks that have an index and are still to be scanned, by file. */
@@ -130,29 +161,30 @@ public final class BlockSelection {
             List<Block> blocks =
                     each.blocks().stream().filter(block -> isScanned(block.meta())).toList();
             if (!blocks.isEmpty()) {
-                left.add(new IndexedBlocks(each.file(), blocks));
+                left.add(new IndexedBlocks(each.source(), each.members(), blocks));
             }
         }
         return left;
     }
 
     /** Asks some files side by side, as {@link IndexReads#each}. */
-    <R> List<Optional<R>> read(List<IndexedBlocks> files, IndexReads.Read<IndexedBlocks, R> read)
+    <R> List<Optional<R>> read(List<IndexedBlocks> files, FileRead<IndexedBlocks, R> read)
             throws InterruptedException {
-        return read(files, IndexedBlocks::file, read);
+        return read(files, IndexedBlocks::source, read);
     }
 
     /** Likewise, for pieces of work of which a file may have several. */
     <T, R> List<Optional<R>> read(
-            List<T> items, Function<T, IndexFile> fileOf, IndexReads.Read<T, R> read)
+            List<T> items, Function<T, IndexedBlocks.Source> sourceOf, FileRead<T, R> read)
             throws InterruptedException {
         return reads.each(
                 items,
                 each -> {
+                    IndexFile file = sourceOf.apply(each).open();
                     try {
-                        return read.apply(each);
+                        return read.apply(each, file);
                     } catch (IOException e) {
-                        indexes.failed(fileOf.apply(each), e);
+                        indexes.failed(file, e);
                         throw e;
                     }
                 });
@@ -161,9 +193,9 @@ public final class BlockSelection {
     /** Takes away the row groups that have nothing in the window, or where a condition fails. */
     public void exclude(Condition condition) throws InterruptedException {
         narrow(null, (search, rowGroups) -> search.matching(rowGroups, window, condition));
-        List<IndexedBlocks> files = indexed();
+        List<IndexedBlocks> files = condition.equals(Condition.ALWAYS) ? List.of() : indexed();
         List<Optional<Map<String, BitSet>>> omitted =
-                read(files, each -> Omissions.of(each.file(), condition));
+                read(files, (_, file) -> Omissions.of(file, condition));
         for (int i = 0; i < files.size(); i++) {
             IndexedBlocks file = files.get(i);
             omitted.get(i)
@@ -192,7 +224,7 @@ public final class BlockSelection {
         List<Optional<Map<Integer, Stripes>>> found =
                 read(
                         files,
-                        each -> new IndexSearch(each.file()).stripes(left.get(each), condition));
+                        (each, file) -> new IndexSearch(file).stripes(left.get(each), condition));
         for (int i = 0; i < files.size(); i++) {
             IndexedBlocks each = files.get(i);
             found.get(i).orElse(Map.of()).forEach((g, stripes) -> keepStripes(each, g, stripes));
@@ -220,7 +252,7 @@ public final class BlockSelection {
         IdentityHashMap<IndexedBlocks, BitSet> before = new IdentityHashMap<>();
         files.forEach(each -> before.put(each, rowGroups(each)));
         List<Optional<Narrowed>> results =
-                read(files, each -> narrow(each, before.get(each), narrowing));
+                read(files, (each, file) -> narrow(file, before.get(each), narrowing));
         for (int i = 0; i < files.size(); i++) {
             IndexedBlocks each = files.get(i);
             for (Block block : each.blocks()) {
@@ -241,9 +273,8 @@ public final class BlockSelection {
         return all;
     }
 
-    private Narrowed narrow(IndexedBlocks file, BitSet before, Narrowing narrowing)
-            throws IOException {
-        IndexSearch search = new IndexSearch(file.file());
+    private Narrowed narrow(IndexFile file, BitSet before, Narrowing narrowing) throws IOException {
+        IndexSearch search = new IndexSearch(file);
         BitSet left = narrowing.apply(search, before);
         long[] ends = new long[left.length()];
         for (int g = left.nextSetBit(0); g >= 0; g = left.nextSetBit(g + 1)) {

@@ -14,7 +14,6 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.querier.job.SearchTask;
-import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
@@ -62,8 +61,7 @@ public final class BlockSelector {
                 stored.stream()
                         .filter(meta -> meta.overlaps(task.startNanos(), task.endNanos()))
                         .toList();
-        Overlap overlap = task instanceof SeriesTask ? Overlap.SPAN_STARTS : Overlap.TRACES;
-        Window window = new Window(task.startNanos(), task.endNanos(), overlap);
+        Window window = task.window();
         if (!task.usesIndex()) {
             return new BlockSelection(reads, indexes, blocks, window, "index=false");
         }
@@ -111,6 +109,14 @@ public final class BlockSelector {
             throws InterruptedException {
         BlockSelection selection = open(blocks, Window.NONE);
         selection.exclude(condition);
+        return selection::isScanned;
+    }
+
+    /** Tells those of some blocks that may have traces between two times, in unix nanoseconds. */
+    public Predicate<BlockMeta> mayOverlap(List<BlockMeta> blocks, long startNanos, long endNanos)
+            throws InterruptedException {
+        BlockSelection selection = open(blocks, new Window(startNanos, endNanos, Overlap.TRACES));
+        selection.exclude(Condition.ALWAYS);
         return selection::isScanned;
     }
 
@@ -184,12 +190,15 @@ public final class BlockSelector {
         return new ArrayList<>(byEntry.values());
     }
 
-    /** A query holds the heads of its files. Those that describe the most data come first. */
+    /**
+     * The files whose heads the query holds: day files first, then those that describe the most
+     * data. The other indexes of blocks are opened for each use.
+     */
     private List<Wanted> withinMemory(List<Wanted> wanted, BlockSelection selection) {
         wanted.sort(
-                Comparator.comparingLong(
-                                (Wanted each) ->
-                                        -each.blocks.stream().mapToLong(BlockMeta::size).sum())
+                Comparator.comparing((Wanted each) -> !each.entry.isDayFile())
+                        .thenComparingLong(
+                                each -> -each.blocks.stream().mapToLong(BlockMeta::size).sum())
                         .thenComparing(each -> each.entry.key()));
         List<Wanted> kept = new ArrayList<>();
         long bytes = 0;
@@ -197,6 +206,8 @@ public final class BlockSelector {
             bytes += Math.min(each.entry.size(), IndexFile.TAIL_BYTES);
             if (reads.holdHeads(bytes)) {
                 kept.add(each);
+            } else if (!each.entry.isDayFile()) {
+                selection.add(each.entry, each.blocks.getFirst());
             } else {
                 each.blocks.forEach(
                         meta ->

@@ -1,5 +1,8 @@
 package io.tempo.querier.frontend.index;
 
+import com.google.common.collect.Lists;
+
+import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.rollup.RollupQuery;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.memory.Purpose;
@@ -24,6 +27,9 @@ public final class RollupAnswers {
 
     private static final String TOO_COARSE = "the rollup lacks the resolution or a field";
 
+    /** Their heads and directories are in memory together. */
+    private static final int FILES_AT_A_TIME = 128;
+
     private RollupAnswers() {}
 
     /** Adds to {@code all} what rollups can answer exactly, and notes that in the selection. */
@@ -33,8 +39,19 @@ public final class RollupAnswers {
         if (query.isEmpty()) {
             return;
         }
-        List<IndexedBlocks> files = selection.indexed();
-        List<Optional<List<Work>>> planned = selection.read(files, file -> plan(query.get(), file));
+        for (List<IndexedBlocks> files : Lists.partition(selection.indexed(), FILES_AT_A_TIME)) {
+            add(query.get(), selection, files, all);
+        }
+    }
+
+    private static void add(
+            RollupQuery query,
+            BlockSelection selection,
+            List<IndexedBlocks> files,
+            PartialSeries all)
+            throws InterruptedException {
+        List<Optional<List<Work>>> planned =
+                selection.read(files, (blocks, file) -> plan(query, blocks, file));
         // Batch by batch, so that a long query shows progress and is not given up as hanging.
         List<Work> work = planned.stream().flatMap(Optional::stream).flatMap(List::stream).toList();
         Sum sum = new Sum(all);
@@ -43,8 +60,8 @@ public final class RollupAnswers {
             outcomes =
                     selection.read(
                             work,
-                            each -> each.blocks.file(),
-                            each -> read(each, sum, selection.account()));
+                            each -> each::file,
+                            (each, _) -> read(each, sum, selection.account()));
         } finally {
             sum.close();
         }
@@ -64,12 +81,13 @@ public final class RollupAnswers {
     }
 
     /** A batch, and the blocks of its file. */
-    private record Work(IndexedBlocks blocks, RollupQuery.Batch batch) {}
+    private record Work(IndexedBlocks blocks, IndexFile file, RollupQuery.Batch batch) {}
 
-    private static List<Work> plan(RollupQuery query, IndexedBlocks file) throws IOException {
+    private static List<Work> plan(RollupQuery query, IndexedBlocks blocks, IndexFile file)
+            throws IOException {
         BitSet members = new BitSet();
-        file.blocks().forEach(block -> members.set(block.member()));
-        return query.plan(file.file(), members).stream().map(b -> new Work(file, b)).toList();
+        blocks.blocks().forEach(block -> members.set(block.member()));
+        return query.plan(file, members).stream().map(b -> new Work(blocks, file, b)).toList();
     }
 
     private static boolean read(Work work, Sum sum, QueryAccount query) throws IOException {

@@ -210,9 +210,21 @@ final class FlatBatch implements TraceTable {
         return new int[spanCount + 1];
     }
 
+    /** Only those that the flat table has. */
     @Override
     public Set<String> attributeKeys(AttributeScope scope) {
-        throw new UnsupportedOperationException("a flat table has only some attributes");
+        return pages.keys(scope, rowsByChunk.keySet());
+    }
+
+    @Override
+    public AttributeEntries attributeEntries(AttributeScope scope, String key) {
+        AttributeEntries entries = TraceTable.super.attributeEntries(scope, key);
+        values.remove(FlatColumns.name(scope, key).orElseThrow());
+        return entries;
+    }
+
+    int[] traceRows() {
+        return traceRows;
     }
 
     @Override

@@ -81,6 +81,13 @@ final class FlatColumns {
         };
     }
 
+    /** The key of an attribute of a scope; empty if the column is none. */
+    static Optional<String> key(AttributeScope scope, String name) {
+        return name(scope, "")
+                .filter(name::startsWith)
+                .map(prefix -> name.substring(prefix.length()));
+    }
+
     /** The column whose pages have the numbers of a column. */
     static String pagesOf(String name) {
         return name.startsWith(RESOURCE) ? RESOURCE : name;

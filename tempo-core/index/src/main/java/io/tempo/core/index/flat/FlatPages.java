@@ -6,6 +6,7 @@ import io.tempo.core.index.file.DamagedIndexException;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.index.file.StoredPage;
+import io.tempo.core.model.AttributeScope;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.storage.Concurrently;
 
@@ -18,7 +19,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /**
  * The pages that a query has fetched of one flat table. Methods that decode throw {@link
@@ -96,6 +100,23 @@ final class FlatPages {
 
     boolean covers(String name) {
         return directory.covers(name);
+    }
+
+    /** The stored attributes of a scope that some row of these chunks may have. */
+    Set<String> keys(AttributeScope scope, Set<Integer> chunks) {
+        return directory.columns().keySet().stream()
+                .filter(directory::has)
+                .filter(
+                        name ->
+                                scope != AttributeScope.SPAN
+                                        || chunks.stream()
+                                                .anyMatch(
+                                                        chunk ->
+                                                                directory
+                                                                        .numbers(name, chunk)
+                                                                        .isPresent()))
+                .flatMap(name -> FlatColumns.key(scope, name).stream())
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     int resources() {

@@ -30,10 +30,19 @@ public final class FlatQuery {
     private final Set<TableColumn> traceColumns = new HashSet<>();
     private final Map<String, TableColumn> spanAttributes = new HashMap<>();
     private final Optional<TimeAxis> axis;
+    private final boolean comparesAttributes;
 
-    private FlatQuery(List<QueryPlan> plans, List<TableColumn> columns, Optional<TimeAxis> axis) {
-        this.filter = RowFilter.of(plans);
-        this.axis = axis;
+    private FlatQuery(
+            List<QueryPlan> plans, List<TableColumn> columns, Optional<MetricsPlan> metrics) {
+        this.filter = RowFilter.of(plans, metrics.flatMap(MetricsPlan::measuredAttribute));
+        this.axis = metrics.map(plan -> plan.request().axis());
+        this.comparesAttributes = metrics.filter(MetricsPlan::comparesAttributes).isPresent();
+        if (comparesAttributes) {
+            Collections.addAll(
+                    traceColumns,
+                    TraceTable.StringField.TRACE_ROOT_NAME,
+                    TraceTable.StringField.TRACE_ROOT_SERVICE);
+        }
         for (TableColumn column : columns) {
             if (column instanceof TableColumn.Attribute(AttributeScope scope, _, _)
                     && scope == AttributeScope.SPAN) {
@@ -49,8 +58,7 @@ public final class FlatQuery {
     /** A metrics query; empty if it needs more than a flat table can have. */
     public static Optional<FlatQuery> of(MetricsPlan plan) {
         return plan.countedColumns()
-                .flatMap(
-                        columns -> of(plan.filters(), columns, Optional.of(plan.request().axis())));
+                .flatMap(columns -> of(plan.filters(), columns, Optional.of(plan)));
     }
 
     /** Likewise for the values of a field among the spans that a filter finds. */
@@ -59,7 +67,7 @@ public final class FlatQuery {
     }
 
     private static Optional<FlatQuery> of(
-            List<QueryPlan> plans, List<TableColumn> more, Optional<TimeAxis> axis) {
+            List<QueryPlan> plans, List<TableColumn> more, Optional<MetricsPlan> metrics) {
         List<TableColumn> columns = new ArrayList<>(more);
         for (QueryPlan plan : plans) {
             if (plan.readsAllAttributes()
@@ -69,7 +77,7 @@ public final class FlatQuery {
             }
             plan.fieldsRead().forEach(field -> columns.addAll(PlanColumns.of(field)));
         }
-        return Optional.of(new FlatQuery(plans, columns, axis))
+        return Optional.of(new FlatQuery(plans, columns, metrics))
                 .filter(query -> FlatColumns.OF_TRACES.containsAll(query.traceColumns));
     }
 
@@ -79,7 +87,8 @@ public final class FlatQuery {
      */
     public static Optional<FlatQuery> ofConditions(Pipeline filter) {
         List<QueryPlan> plans = List.of(QueryPlan.of(filter, Dialect.REFERENCE));
-        List<TableColumn> columns = RowFilter.columns(RowFilter.of(plans)).toList();
+        List<TableColumn> columns =
+                RowFilter.columns(RowFilter.of(plans, Optional.empty())).toList();
         return columns.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new FlatQuery(plans, columns, Optional.empty()));
@@ -88,6 +97,11 @@ public final class FlatQuery {
     /** The column of the block that can stand in for one of {@link #names}. */
     Optional<TableColumn> substitute(String name) {
         return Optional.ofNullable(spanAttributes.get(name));
+    }
+
+    /** Whether it needs all fields that the table has. */
+    boolean comparesAttributes() {
+        return comparesAttributes;
     }
 
     RowFilter filter() {

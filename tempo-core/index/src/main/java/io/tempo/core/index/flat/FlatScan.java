@@ -4,8 +4,12 @@ import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.traceql.engine.WindowOverlap;
+import io.tempo.core.traceql.metrics.FlatComparison;
+import io.tempo.core.traceql.metrics.MetricsPlan;
+import io.tempo.core.traceql.metrics.PartialSeries;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -16,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -29,6 +34,9 @@ public final class FlatScan {
 
     /** Up to this size, all chunks are read at once, which saves the wait for the dictionaries. */
     private static final int SMALL_BYTES = 256 << 10;
+
+    /** A smaller row group is compared by a scan, which needs no sample. */
+    private static final int LEAST_COMPARED_SPANS = 100_000;
 
     private final FlatQuery query;
     private final TraceTable rowGroup;
@@ -50,6 +58,14 @@ public final class FlatScan {
                         .filter(name -> !directory.covers(name))
                         .flatMap(name -> query.substitute(name).stream())
                         .toList();
+        if (query.comparesAttributes()) {
+            directory.columns().keySet().stream()
+                    .filter(
+                            name ->
+                                    !Set.of(FlatColumns.DURATION, FlatColumns.POSITION)
+                                            .contains(name))
+                    .forEach(names::add);
+        }
         if (!substitutes.isEmpty()) {
             names.add(FlatColumns.POSITION);
         }
@@ -83,6 +99,11 @@ public final class FlatScan {
                             page -> FlatDirectory.decode(page, file.size()));
         } finally {
             gate.afterRead();
+        }
+        if (query.comparesAttributes()
+                && directory.chunkRows().stream().mapToLong(rows -> rows).sum()
+                        < LEAST_COMPARED_SPANS) {
+            return Optional.empty();
         }
         return query.names().stream()
                         .allMatch(
@@ -185,6 +206,36 @@ public final class FlatScan {
      * @throws java.io.UncheckedIOException if a page is malformed, or the block cannot be read
      */
     public void forEach(Consumer<TraceTable> visitor) {
+        forEachBatch(visitor::accept);
+    }
+
+    /**
+     * Runs {@code compare}, as {@link FlatComparison} describes; throws as {@link #forEach}.
+     *
+     * @param sampleSize traces of each side
+     */
+    public void compare(
+            MetricsPlan plan,
+            TraceIds skipped,
+            int sampleSize,
+            PartialSeries result,
+            BooleanSupplier cancelled) {
+        FlatComparison comparison =
+                new FlatComparison(
+                        plan,
+                        rowGroup,
+                        column ->
+                                FlatColumns.OF_TRACES.contains(column)
+                                        || FlatColumns.name(column)
+                                                .filter(directory::has)
+                                                .isPresent(),
+                        result,
+                        cancelled);
+        forEachBatch(batch -> comparison.addFlat(batch, batch.traceRows(), skipped));
+        comparison.addSample(sampleSize, directory.chunkRows().hashCode());
+    }
+
+    private void forEachBatch(Consumer<FlatBatch> visitor) {
         Map<Integer, int[]> batch = new LinkedHashMap<>();
         int count = 0;
         for (int chunk : chunks(filter.chunks()).toArray()) {

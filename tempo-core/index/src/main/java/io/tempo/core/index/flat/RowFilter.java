@@ -32,9 +32,19 @@ sealed interface RowFilter {
     /** Passes all rows. */
     RowFilter ALL = new Junction(true, List.of());
 
-    /** The rows that any of some pipelines of filters may find. */
-    static RowFilter of(List<QueryPlan> plans) {
-        return new Junction(false, plans.stream().map(RowFilter::of).toList());
+    /**
+     * The rows that any of some pipelines of filters may find, and that have a needed attribute.
+     */
+    static RowFilter of(List<QueryPlan> plans, Optional<FieldExpression.Attribute> needed) {
+        RowFilter found = new Junction(false, plans.stream().map(RowFilter::of).toList());
+        return needed.isEmpty()
+                        || plans.stream().map(QueryPlan::pipeline).anyMatch(Conditions::canFail)
+                ? found
+                : new Junction(
+                        true,
+                        List.of(
+                                found,
+                                of(new FieldExpression.Exists(needed.get(), needed.get().at()))));
     }
 
     private static RowFilter of(QueryPlan plan) {

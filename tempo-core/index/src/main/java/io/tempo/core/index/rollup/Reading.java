@@ -23,6 +23,9 @@ import java.util.function.IntUnaryOperator;
 /** What one function of a query takes from the rollup of one block. For one thread. */
 final class Reading {
 
+    /** At least one in so many of a block's slots must get an exemplar. */
+    private static final long MIN_SLOT_PART = 3;
+
     private final ViewQuery query;
     private final TimeAxis axis;
     private final Timeline timeline;
@@ -104,7 +107,8 @@ final class Reading {
     /**
      * Finds the block's best span in each slot of exemplars.
      *
-     * @return false if the axis ends within a quarter of an hour whose best span is too late
+     * @return false if the axis ends within a quarter of an hour whose best span is too late, or if
+     *     slots are shorter than that and too many would stay empty
      */
     boolean chooseExemplars(Map<Integer, ByteBuffer> pages) throws IOException {
         ExemplarSlots slots = query.exemplars();
@@ -130,14 +134,18 @@ final class Reading {
                                     || Candidate.BEST_FIRST.compare(span, best[slot]) < 0)) {
                         best[slot] = span;
                     }
-                } else if (inLastQuarter && Candidate.quarter(span.startNanos()) == lastQuarter) {
+                } else if (slots.isAligned()
+                        && inLastQuarter
+                        && Candidate.quarter(span.startNanos()) == lastQuarter) {
                     return false;
                 }
             }
         }
         exemplars = new ArrayList<>(Arrays.asList(best));
         exemplars.removeIf(Objects::isNull);
-        return true;
+        return slots.isAligned()
+                || needed.isEmpty()
+                || MIN_SLOT_PART * exemplars.size() >= slots.count(timeline::overlaps);
     }
 
     /** Adds the counts and the chosen exemplars to the function's series. */

@@ -96,8 +96,7 @@ record ViewQuery(
             Optional<Precision> precision = precision(function);
             ExemplarSlots exemplars = aggregation.exemplars();
             boolean wantsExemplars = exemplars.count() > 0;
-            if ((wantsExemplars && !exemplars.isAligned())
-                    || ((wantsExemplars || precision.isEmpty()) && view != View.OPERATIONS)
+            if (((wantsExemplars || precision.isEmpty()) && view != View.OPERATIONS)
                     || !function.argument().map(this::isMeasure).orElse(true)) {
                 return Optional.empty();
             }

@@ -124,8 +124,16 @@ final class RolledUpBlocks {
     }
 
     private static List<List<Object>> text(MetricsPlan plan, PartialSeries series) {
+        // Where slots are short, a rollup has fewer spans to choose from than a scan.
+        boolean sameChoice =
+                plan.aggregations().stream().allMatch(one -> one.exemplars().isAligned());
         return plan.finish(series).stream()
-                .map(one -> List.of(one.labels(), Arrays.toString(one.values()), one.exemplars()))
+                .map(
+                        one ->
+                                List.of(
+                                        one.labels(),
+                                        Arrays.toString(one.values()),
+                                        sameChoice ? one.exemplars() : List.of()))
                 .toList();
     }
 }

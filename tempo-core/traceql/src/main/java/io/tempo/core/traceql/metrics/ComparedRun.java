@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 
 /**
  * One pass of {@code compare} over the spans of a table that count, attribute after attribute. Each
@@ -68,6 +69,7 @@ final class ComparedRun {
     private double[] frequency = new double[128];
 
     private final KeyedCells keyed;
+    private Predicate<TableColumn> wanted;
 
     private final int[] batch = new int[SpanBatch.CAPACITY];
     private final int[] keys = new int[SpanBatch.CAPACITY];
@@ -105,6 +107,13 @@ final class ComparedRun {
         for (Intrinsic intrinsic : INTRINSICS) {
             columns.addAll(PlanColumns.of(new IntrinsicField(intrinsic, Position.NONE)));
         }
+        columns.addAll(selectionColumns(function));
+        return columns;
+    }
+
+    /** The columns that tell the selection from the baseline. */
+    static List<TableColumn> selectionColumns(MetricsFunction.Compare function) {
+        List<TableColumn> columns = new ArrayList<>();
         Pipeline selection = new Pipeline(List.of(function.filter()), Position.NONE);
         for (Field field : QueryPlan.of(selection, Dialect.REFERENCE).fields()) {
             columns.addAll(PlanColumns.of(field));
@@ -112,7 +121,9 @@ final class ComparedRun {
         return columns;
     }
 
-    void evaluate() {
+    /** Compares the fields whose columns are wanted. */
+    void evaluate(Predicate<TableColumn> columns) {
+        wanted = columns;
         try (keyed) {
             run();
         }
@@ -120,7 +131,10 @@ final class ComparedRun {
 
     private void run() {
         for (Intrinsic intrinsic : INTRINSICS) {
-            count(new IntrinsicField(intrinsic, Position.NONE));
+            Field field = new IntrinsicField(intrinsic, Position.NONE);
+            if (PlanColumns.of(field).stream().allMatch(wanted)) {
+                count(field);
+            }
         }
         table.releaseIntrinsics();
         count(AttributeScope.RESOURCE, Scope.RESOURCE);
@@ -140,7 +154,8 @@ final class ComparedRun {
         Places places = null;
         for (String key : table.attributeKeys(stored)) {
             checkCancelled();
-            AttributeEntries entries = table.attributeEntries(stored, key);
+            boolean isWanted = wanted.test(new TableColumn.Attribute(stored, key, true));
+            AttributeEntries entries = isWanted ? table.attributeEntries(stored, key) : null;
             if (entries != null) {
                 places = places == null ? places(stored) : places;
                 count(new Attribute(scope, false, key, Position.NONE).text(), entries, places);

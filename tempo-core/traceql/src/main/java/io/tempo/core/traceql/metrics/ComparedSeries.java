@@ -65,6 +65,7 @@ final class ComparedSeries extends UnitSeries {
 
     private boolean hasShortenedValues;
     private boolean hasDroppedAttributes;
+    private boolean isSampled;
 
     ComparedSeries(MetricsUnit unit, MetricsFunction.Compare function, SeriesMemory memory) {
         this.unit = unit;
@@ -101,6 +102,10 @@ final class ComparedSeries extends UnitSeries {
         return memory;
     }
 
+    void markSampled() {
+        isSampled = true;
+    }
+
     /** How many values of an attribute are shown in each group. */
     long shown() {
         return function.topN();
@@ -115,7 +120,7 @@ final class ComparedSeries extends UnitSeries {
     void evaluate(TraceTable table, TableEvaluation evaluation, BooleanSupplier cancelled) {
         ComparedSpans spans = ComparedSpans.find(unit, function, table, evaluation, cancelled);
         if (spans.count > 0) {
-            new ComparedRun(unit, table, evaluation, spans, this, cancelled).evaluate();
+            new ComparedRun(unit, table, evaluation, spans, this, cancelled).evaluate(_ -> true);
         }
     }
 
@@ -263,6 +268,11 @@ final class ComparedSeries extends UnitSeries {
                             + " most frequent attributes, and counts of the rarer ones among them"
                             + " may be too low. Filter the spans to see others");
         }
+        if (isSampled) {
+            warnings.add(
+                    "compare() estimated attributes with many values, instrumentation and child"
+                            + " counts from a sample of each side; with (sample=false) counts all spans");
+        }
         if (hasShortenedValues) {
             warnings.add(
                     "compare() shortened values to "
@@ -276,6 +286,7 @@ final class ComparedSeries extends UnitSeries {
     @Override
     void add(UnitSeries other) {
         ComparedSeries part = (ComparedSeries) other;
+        isSampled |= part.isSampled;
         hasShortenedValues |= part.hasShortenedValues;
         hasDroppedAttributes |= part.hasDroppedAttributes;
         // Sorted, because the order decides which attributes are dropped.
@@ -382,6 +393,9 @@ final class ComparedSeries extends UnitSeries {
 
     @Override
     void write(CodedOutputStream out) throws IOException {
+        if (unit.request().encoding() == SeriesEncoding.V3) {
+            out.writeBoolNoTag(isSampled);
+        }
         if (unit.request().encoding() != SeriesEncoding.V1) {
             out.writeBoolNoTag(hasShortenedValues);
             out.writeBoolNoTag(hasDroppedAttributes);
@@ -402,6 +416,7 @@ final class ComparedSeries extends UnitSeries {
 
     @Override
     void read(CodedInputStream in, SeriesEncoding encoding, AxisShift shift) throws IOException {
+        isSampled = encoding == SeriesEncoding.V3 && in.readBool();
         if (encoding != SeriesEncoding.V1) {
             hasShortenedValues = in.readBool();
             hasDroppedAttributes = in.readBool();

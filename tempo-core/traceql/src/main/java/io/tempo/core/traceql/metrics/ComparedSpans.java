@@ -9,6 +9,7 @@ import io.tempo.core.traceql.engine.TableEvaluation;
 import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntToDoubleFunction;
 
 /** The spans that count: where each does, and how much. */
 final class ComparedSpans {
@@ -76,6 +77,18 @@ final class ComparedSpans {
         spans[count] = span;
         cells[count] = cell;
         weights[count++] = weight;
+    }
+
+    /** Multiplies the weight at each position by a factor, and drops the spans whose factor is 0. */
+    void reweigh(IntToDoubleFunction factors) {
+        int all = count;
+        count = 0;
+        for (int i = 0; i < all; i++) {
+            double factor = factors.applyAsDouble(i);
+            if (factor > 0) {
+                add(spans[i], cells[i], weights[i] * factor);
+            }
+        }
     }
 
     /**

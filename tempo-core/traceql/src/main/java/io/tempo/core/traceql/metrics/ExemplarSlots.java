@@ -4,6 +4,9 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.Divisor;
 import io.tempo.core.model.TraceId;
 
+import java.util.function.BiPredicate;
+import java.util.stream.LongStream;
+
 /**
  * The periods over which a query spreads its exemplars. In each, the traces with the lowest {@link
  * #priority} win, so the choice depends neither on the order of tables nor on how they are merged.
@@ -64,6 +67,14 @@ public final class ExemplarSlots {
     /** Whether the slots consist of whole quarters of an hour. */
     public boolean isAligned() {
         return aligned;
+    }
+
+    /** How many slots pass a test of their beginning and their end, in unix nanoseconds. */
+    public long count(BiPredicate<Long, Long> test) {
+        return LongStream.range(0, count)
+                .map(slot -> originNanos + slot * lengthNanos)
+                .filter(from -> test.test(from, from + lengthNanos))
+                .count();
     }
 
     /** The slot of a time on the axis; -1 before the first aligned slot. */

@@ -4,6 +4,7 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Hints;
 import io.tempo.core.traceql.MetricsExpression;
 import io.tempo.core.traceql.MetricsExpression.MetricsConstant;
@@ -40,12 +41,14 @@ public final class MetricsPlan {
     }
 
     private final QueryBody body;
+    private final boolean maySample;
     private final MetricsRequest request;
     private final List<Part> parts;
     private final List<MetricsUnit> units = new ArrayList<>();
 
     private MetricsPlan(Query query, MetricsRequest request) {
         this.body = query.body();
+        this.maySample = query.hints().findBoolean("sample").orElse(true);
         this.request = request;
         Set<Part> distinct = new LinkedHashSet<>();
         switch (body) {
@@ -153,17 +156,33 @@ public final class MetricsPlan {
         return units.stream().map(MetricsUnit::plan).toList();
     }
 
+    /** The attribute that all functions measure; spans without it do not count. */
+    public Optional<FieldExpression.Attribute> measuredAttribute() {
+        return units.size() == 1
+                        && units.getFirst().function() instanceof MetricsFunction.OverTime over
+                        && over.argument().orElse(null) instanceof FieldExpression.Attribute measured
+                ? Optional.of(measured)
+                : Optional.empty();
+    }
+
     /**
-     * The columns that the functions read of the spans found; empty if one compares attributes or
-     * samples at a given rate, since the result then depends on the order of the spans.
+     * The columns that the functions read of the spans found; empty if one samples at a given
+     * rate, since the result then depends on the order of the spans, or compares attributes in a way
+     * that {@link FlatComparison} cannot.
      */
     public Optional<List<TableColumn>> countedColumns() {
-        if (comparesAttributes() || units.stream().anyMatch(unit -> unit.sampling().every() > 1)) {
+        if (units.stream().anyMatch(unit -> unit.sampling().every() > 1)) {
             return Optional.empty();
         }
         List<TableColumn> columns = new ArrayList<>(List.of(TraceTable.NumberField.SPAN_START));
         for (MetricsUnit unit : units) {
             unit.fields().forEach(field -> columns.addAll(PlanColumns.of(field)));
+            if (unit.function() instanceof MetricsFunction.Compare compare) {
+                if (!maySample || !FlatComparison.isPossible(unit, compare)) {
+                    return Optional.empty();
+                }
+                columns.addAll(ComparedRun.selectionColumns(compare));
+            }
             if (unit.extrapolated()) {
                 columns.add(TraceTable.StringField.SPAN_TRACE_STATE);
             }

@@ -9,10 +9,13 @@ public enum SeriesEncoding {
     V1,
 
     /** Quantiles are sketches, and {@code compare} reports what it shortened or left out. */
-    V2;
+    V2,
+
+    /** {@code compare} also reports whether it sampled. */
+    V3;
 
     /** The version that this release asks for. */
-    public static final SeriesEncoding LATEST = V2;
+    public static final SeriesEncoding LATEST = V3;
 
     /** The number in messages, from 1 on. */
     public int number() {

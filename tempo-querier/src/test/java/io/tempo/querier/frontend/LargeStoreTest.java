@@ -1,0 +1,201 @@
+package io.tempo.querier.frontend;
+
+import static io.tempo.querier.frontend.CutTraces.MINUTE;
+import static io.tempo.querier.frontend.CutTraces.START;
+import static io.tempo.querier.frontend.PartialAnswers.unwanted;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.linecorp.armeria.server.Server;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.TestSpans;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TagValuesTask;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** What queries cost where a store has many blocks, large ones, or a span with a wrong clock. */
+final class LargeStoreTest {
+
+    private static final long DAY = 1440 * MINUTE;
+
+    /** Two weeks at full rate have about 3,000 blocks that are in no day file. */
+    private static final int BLOCKS = Integer.getInteger("blocks", 280);
+
+    @Test
+    void allIndexesAreUsedThoughTheQueryCanHoldFew() throws Exception {
+        IndexKit kit = new IndexKit();
+        long period = 14 * DAY / BLOCKS;
+        for (int block = 1; block <= BLOCKS; block++) {
+            TestSpans spans = new TestSpans();
+            spans.resource(Map.of("service.name", "service" + block % 7));
+            spans.begin(block, 1, 0)
+                    .time(START + block * period, 1)
+                    .attribute("order", "o-" + block)
+                    .end();
+            kit.index(kit.write(spans.columns()), IndexKit.MEMORY_BYTES);
+        }
+        kit.publish();
+        long end = START + 15 * DAY;
+        try (IndexKit.Server server = kit.new Server(256 << 10)) {
+            SearchTask order =
+                    new SearchTask(
+                            new SearchTask.Question.TraceQlQuery("{ span.order = `o-77` }"),
+                            new SearchTask.Limits(START, end, 20, 0, 1 << 20));
+            TraceId id =
+                    server.frontend
+                            .search(FrontendKit.query(), order, unwanted())
+                            .traces()
+                            .getFirst()
+                            .traceId();
+            assertThat(id.low()).isEqualTo(77);
+            assertReads(server, 1);
+
+            assertThat(
+                            server.frontend
+                                    .findTrace(
+                                            FrontendKit.query(),
+                                            new TraceQuery(
+                                                    id,
+                                                    TraceQuery.Where.EVERYWHERE,
+                                                    Long.MIN_VALUE,
+                                                    Long.MAX_VALUE,
+                                                    0),
+                                            SpanFilter.ALL)
+                                    .trace()
+                                    .getResourceSpansCount())
+                    .isOne();
+            assertReads(server, 1);
+
+            TagValuesTask services =
+                    new TagValuesTask(
+                            TraceQl.parseAttribute("resource.service.name"),
+                            SpanFilter.ALL,
+                            0,
+                            0,
+                            START,
+                            end);
+            assertThat(
+                            server.frontend
+                                    .tagValues(FrontendKit.query(), services, unwanted())
+                                    .found()
+                                    .sorted())
+                    .hasSize(7);
+            assertReads(server, 0);
+
+            assertThat(
+                            metrics(server, "{ } | count_over_time()", START, START + DAY)
+                                    .series()
+                                    .getFirst()
+                                    .values())
+                    .containsExactly((double) Math.floorDiv(DAY, period));
+            assertReads(server, 0);
+        }
+    }
+
+    private static void assertReads(IndexKit.Server server, int maxBlocks) {
+        List<String> reads = server.reads.take();
+        assertThat(reads).hasSizeLessThan(3 * BLOCKS);
+        assertThat(
+                        reads.stream()
+                                .filter(key -> key.matches(".*(parquet|bloom-0)"))
+                                .map(BlockStore::blockOf)
+                                .distinct())
+                .hasSizeLessThanOrEqualTo(maxBlocks);
+    }
+
+    @Test
+    void aSpanOf1970MakesNoQueryReadOtherDays() throws Exception {
+        IndexKit kit = new IndexKit();
+        BlockMeta past = kit.write(request(new TestSpans(), 1, START - 5 * DAY).columns());
+        BlockMeta today =
+                kit.write(request(request(new TestSpans(), 2, MINUTE), 3, START).columns());
+        kit.indexes.indexNewBlock(today, IndexKit.MEMORY_BYTES);
+        for (BlockMeta other : List.of(past, today)) {
+            long start = START - MINUTE - (other.equals(today) ? 5 * DAY : 0);
+            try (IndexKit.Server server = kit.server()) {
+                String query = "{ } > { } | count_over_time()";
+                assertThat(
+                                metrics(server, query, start, start + 15 * MINUTE)
+                                        .series()
+                                        .getFirst()
+                                        .values())
+                        .containsExactly(1);
+                assertThat(server.reads.take())
+                        .noneMatch(key -> key.endsWith(other.blockId() + "/data.parquet"));
+            }
+        }
+    }
+
+    private static TestSpans request(TestSpans spans, long trace, long start) {
+        spans.begin(trace, 1, 0).time(start, 2).end();
+        spans.begin(trace, 2, 1).time(start, 1).end();
+        return spans;
+    }
+
+    @Test
+    void compareCountsFewValuesExactlyAndSamplesEachSideForTheOthers() throws Exception {
+        Random random = new Random(1);
+        TestSpans spans = new TestSpans();
+        for (int trace = 0; trace < 110_000; trace++) {
+            boolean fails = trace % 5_000 == 0;
+            String user = fails ? "unlucky" : trace % 4 == 1 ? "robot" : "u" + random.nextLong();
+            spans.begin(random.nextLong(), 1, 0)
+                    .time(START + 1 + trace * 500_000L, 1)
+                    .status(fails ? 2 : 0, "")
+                    .attribute("city", "c" + trace % 3)
+                    .attribute("user", user)
+                    .end();
+        }
+        IndexKit kit = new IndexKit();
+        kit.write(spans.columns());
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            String query = "{ } | compare({ status = error }, 3)";
+            MetricsAnswer quick = metrics(server, query, START, START + MINUTE);
+            MetricsAnswer exact =
+                    metrics(server, query + " with (sample=false)", START, START + MINUTE);
+            assertThat(quick.warnings()).singleElement().asString().contains("sample=false");
+            assertThat(exact.warnings()).isEmpty();
+            assertThat(counts(quick, labels -> !labels.contains("span.user")))
+                    .hasSizeGreaterThan(20)
+                    .isEqualTo(counts(exact, labels -> !labels.contains("span.user")));
+            assertThat(counts(quick, labels -> labels.contains("unlucky")).values())
+                    .containsExactly(22L);
+            assertThat(counts(quick, labels -> labels.contains("robot")).values())
+                    .singleElement()
+                    .matches(count -> Math.abs(count - 27_500) < 2_200);
+        }
+    }
+
+    private static Map<String, Long> counts(MetricsAnswer answer, Predicate<String> labels) {
+        return answer.series().stream()
+                .filter(series -> labels.test(series.labels().toString()))
+                .collect(
+                        Collectors.toMap(
+                                series -> series.labels().toString(),
+                                series -> Math.round(series.values()[0])));
+    }
+
+    private static MetricsAnswer metrics(IndexKit.Server server, String query, long start, long end)
+            throws InterruptedException {
+        MetricsRequest request =
+                new MetricsRequest(TimeAxis.instant(start, end), true, 0, 1L << 30);
+        return server.frontend.metrics(
+                FrontendKit.query(), new SeriesTask(query, request), 0, unwanted());
+    }
+}
