@@ -8,10 +8,12 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -26,6 +28,9 @@ final class FleetSender {
     private final List<Long> millis = new ArrayList<>();
     private long spans;
     private long refusals;
+
+    /** When each request was due that has not been acknowledged; unix nanoseconds. */
+    private final Queue<Long> pending = new PriorityBlockingQueue<>();
 
     FleetSender(ServerApi api) {
         this.api = api;
@@ -63,6 +68,7 @@ final class FleetSender {
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             while (requests.hasNext()) {
                 BusyFleet.Request next = requests.next();
+                pending.add(next.dueNanos());
                 TimeUnit.MILLISECONDS.sleep(
                         next.dueNanos() / 1_000_000 - System.currentTimeMillis());
                 connections.acquire();
@@ -72,6 +78,7 @@ final class FleetSender {
                                     try {
                                         push(next);
                                     } finally {
+                                        pending.remove(next.dueNanos());
                                         connections.release();
                                     }
                                     return null;
@@ -90,6 +97,15 @@ final class FleetSender {
             millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
             spans += request.spans();
             refusals += refused;
+        }
+    }
+
+    /** Waits until a time has come, and all requests that were due before it are acknowledged. */
+    void awaitSent(long unixSeconds) throws InterruptedException {
+        TimeUnit.MILLISECONDS.sleep(unixSeconds * 1000 - System.currentTimeMillis());
+        while (Objects.requireNonNullElse(pending.peek(), Long.MAX_VALUE)
+                < TimeUnit.SECONDS.toNanos(unixSeconds)) {
+            Thread.sleep(50);
         }
     }
 

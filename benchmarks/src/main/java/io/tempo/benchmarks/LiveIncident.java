@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 
@@ -139,14 +138,14 @@ final class LiveIncident implements Callable<Integer> {
                             return null;
                         });
         Thread.ofPlatform().daemon().start(sent);
-        warmUp(api, market.truth(), first);
+        warmUp(api, sender, market.truth(), first);
         report("warm-up", sender, cpuSeconds);
         for (int minute : minutes) {
             long end = first + minute * 60L;
             for (long left = (end - Instant.now().getEpochSecond()) / REPORT_SECONDS;
                     left >= 0;
                     left--) {
-                awaitExports(end - left * REPORT_SECONDS);
+                sender.awaitSent(EXPORT_SECONDS + end - left * REPORT_SECONDS);
                 report("until minute " + (minute - left * REPORT_SECONDS / 60), sender, cpuSeconds);
             }
             for (long seconds :
@@ -177,19 +176,15 @@ final class LiveIncident implements Callable<Integer> {
     }
 
     /** Asks about a few seconds, which cover no block: the result cache keeps nothing of use. */
-    private static void warmUp(ServerApi api, MarketTruth truth, long first)
+    private static void warmUp(ServerApi api, FleetSender sender, MarketTruth truth, long first)
             throws InterruptedException {
         long end = first + 3 * MarketQuestions.STEP;
-        awaitExports(end);
+        sender.awaitSent(EXPORT_SECONDS + end);
         for (MarketQuestions.Question question :
                 new MarketQuestions(truth, end - MarketQuestions.STEP, end)
                         .all(MarketQuestions.STEP)) {
             ask(api, question);
         }
-    }
-
-    private static void awaitExports(long second) throws InterruptedException {
-        TimeUnit.MILLISECONDS.sleep((second + EXPORT_SECONDS) * 1000 - System.currentTimeMillis());
     }
 
     private void investigate(ServerApi api, MarketQuestions questions, DoubleSupplier cpuSeconds)

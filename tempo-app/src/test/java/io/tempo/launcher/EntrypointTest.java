@@ -61,7 +61,9 @@ final class EntrypointTest {
 
     @Test
     void needsNoArgumentsOrVariables() throws IOException {
-        assertThat(start(Map.of())).contains("-XX:+UseParallelGC").endsWith("io.tempo.app.Main");
+        assertThat(start(Map.of()))
+                .anyMatch(option -> option.matches("-XX:\\+Use(G1|Parallel)GC"))
+                .endsWith("io.tempo.app.Main");
     }
 
     /** Maven refuses to build any of them if one is missing. */

@@ -38,7 +38,7 @@ final class PartsRun {
     /** Reserved for the ids of a place that are in memory at a time: of two row groups. */
     private static final long PLACE_BYTES = 512 << 10;
 
-    private static final int MAX_RESERVED_PLACES = 64;
+    private static final int MAX_RESERVED_PLACES = 96;
 
     private final long began = System.nanoTime();
     private final JobResources job;

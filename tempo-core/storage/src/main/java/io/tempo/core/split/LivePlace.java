@@ -5,12 +5,15 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
 
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Spans in memory. */
+/** Spans in memory. It holds them only while it reads, so that ingest can take them back. */
 record LivePlace(LivePart part) implements Place {
     @Override
     public Bounds times() {
@@ -18,13 +21,26 @@ record LivePlace(LivePart part) implements Place {
     }
 
     @Override
-    public TraceIds ids(int run) {
-        return JoinedTable.idsOf(part.table());
+    public TraceIds ids(int run) throws IOException {
+        RecentPart now = part.readable();
+        if (now instanceof LivePart live) {
+            return JoinedTable.idsOf(live.table());
+        }
+        Place block = Place.of(now);
+        List<TraceIds> runs = new ArrayList<>();
+        while (runs.size() < block.runs()) {
+            runs.add(block.ids(runs.size()));
+        }
+        return TraceIds.union(runs);
     }
 
     @Override
-    public Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) {
-        TraceTable all = part.table();
+    public Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException {
+        RecentPart now = part.readable();
+        if (!(now instanceof LivePart live)) {
+            return Place.of(now).parts(ids, gate);
+        }
+        TraceTable all = live.table();
         int[] traces =
                 IntStream.range(0, all.traceCount())
                         .filter(trace -> ids.contains(all.traceId(trace)))

@@ -62,7 +62,7 @@ public interface Place {
     }
 
     static Place of(RecentPart part) {
-        return switch (part.readable()) {
+        return switch (part) {
             case BlockPart block -> of(block.store(), block.meta());
             case LivePart live -> new LivePlace(live);
         };

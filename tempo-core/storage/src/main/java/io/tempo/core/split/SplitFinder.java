@@ -42,6 +42,11 @@ public final class SplitFinder {
     /** Of a table, for a small place. Fewer ids would often end the range early. */
     private static final int LEAST_SHARE = 256;
 
+    private static final int SET_BYTES = 48;
+
+    /** A shared id is kept for its pair of places, and for each of the two. */
+    private static final int COPIES = 3;
+
     private static final int CONCURRENT_READS = 32;
 
     private final List<Side> sides = new ArrayList<>();
@@ -139,7 +144,7 @@ public final class SplitFinder {
      * Finds the traces that have a part in one of the first {@code targets} places, and in another.
      *
      * @param maxParts the search ends when more parts have been found
-     * @param gate is told of waits for reads
+     * @param gate is told of waits for reads, and of the memory for the result
      * @throws CancellationException once {@code cancelled} is true
      * @throws IOException if the thread is interrupted
      */
@@ -303,6 +308,7 @@ public final class SplitFinder {
         if (!traces.isEmpty()) {
             side.shared.computeIfAbsent(other, _ -> new ArrayList<>()).add(traces);
             parts += traces.size();
+            gate.beforeDecode(SET_BYTES + COPIES * traces.memoryBytes());
         }
     }
 
