@@ -130,8 +130,7 @@ record BusyHours(long startSeconds, long endSeconds, List<String> traceIds, Stri
                 for (BlockMeta meta : unmerged) {
                     inputs.add(store.open(meta));
                 }
-                BlockSpec merged =
-                        spec().withLineage(BlockLineage.of(unmerged, Instant.now(), Duration.ZERO));
+                BlockSpec merged = spec().withLineage(BlockLineage.of(unmerged));
                 store.publish(new BlockMerger(merged, null, store::create).merge(inputs).meta());
                 for (BlockMeta meta : unmerged) {
                     store.delete(TenantId.SINGLE_TENANT, meta.blockId());

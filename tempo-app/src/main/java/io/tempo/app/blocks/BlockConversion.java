@@ -13,8 +13,6 @@ import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 
@@ -23,9 +21,6 @@ import java.util.UUID;
  * marked as compacted, until retention deletes it.
  */
 final class BlockConversion {
-
-    /** How long queries may still name blocks that were replaced. */
-    private static final Duration REMEMBERED = Duration.ofDays(1);
 
     private final BlockStore store;
     private final BlockConfig config;
@@ -136,6 +131,6 @@ final class BlockConversion {
                         meta.compactionLevel(),
                         null,
                         null)
-                .withLineage(BlockLineage.of(List.of(meta), Instant.now(), REMEMBERED));
+                .withLineage(BlockLineage.of(List.of(meta)));
     }
 }

@@ -23,8 +23,6 @@ import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 
 import java.io.IOException;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -121,7 +119,7 @@ final class StoredTraces implements TraceSource {
                 BlockSpec.of(UUID.randomUUID(), tenant.value(), BlockVersion.VPARQUET5)
                         // Columns are copied where they are the same.
                         .withDedicatedColumns(blocks.getLast().dedicatedColumns())
-                        .withLineage(BlockLineage.of(blocks, Instant.now(), Duration.ZERO));
+                        .withLineage(BlockLineage.of(blocks));
         try {
             return new BlockMerger(
                             spec,

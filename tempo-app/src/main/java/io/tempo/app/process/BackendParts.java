@@ -94,7 +94,6 @@ final class BackendParts {
                         shell.config().storage().trace().block(),
                         shell.tenants()::dedicatedColumns,
                         shell.memory().account(MemoryShare.BACKEND),
-                        shell.clock(),
                         shell.metrics()),
                 new BlockIndexer(
                         shell.indexes(store),

@@ -213,7 +213,7 @@ final class ActiveScheduler {
                                 UUID.randomUUID(),
                                 JobKind.REDACTION,
                                 tenant,
-                                block,
+                                inputs(tenant, block),
                                 UUID.randomUUID(),
                                 step.operation());
                 return Optional.of(begin(job, worker, step.redaction().id()));
@@ -223,13 +223,17 @@ final class ActiveScheduler {
         return Optional.empty();
     }
 
+    private List<BlockMeta> inputs(TenantId tenant, List<BlockMeta> blocks) {
+        return context.blocks().blocks(tenant).asInputs(blocks, context.time().now());
+    }
+
     private BlockJob begin(MergeQueue.Merge merge, String worker) throws IOException {
         return begin(
                 new BlockJob(
                         UUID.randomUUID(),
                         merge.kind(),
                         merge.tenant(),
-                        merge.inputs(),
+                        inputs(merge.tenant(), merge.inputs()),
                         RewrittenBlocks.id(merge.asOf()),
                         merge.operation(context.blocks().blocks(merge.tenant()).live())),
                 worker,

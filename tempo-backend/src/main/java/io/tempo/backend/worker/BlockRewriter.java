@@ -30,8 +30,6 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
-import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -45,9 +43,6 @@ public final class BlockRewriter {
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockRewriter.class);
 
-    /** Live-stores and queries name blocks that were made within a day. */
-    private static final Duration REMEMBERED = Duration.ofDays(1);
-
     /** Small, because each page is read once; separate from the cache of queries. */
     private static final long COLUMN_CACHE_BYTES = 16 << 20;
 
@@ -58,7 +53,6 @@ public final class BlockRewriter {
     private final BlockConfig config;
     private final Function<TenantId, List<DedicatedColumn>> dedicatedColumns;
     private final MemoryAccount memory;
-    private final Clock clock;
     private final WorkerMetrics metrics;
 
     /**
@@ -72,13 +66,11 @@ public final class BlockRewriter {
             BlockConfig config,
             Function<TenantId, List<DedicatedColumn>> dedicatedColumns,
             MemoryAccount memory,
-            Clock clock,
             MeterRegistry registry) {
         this.store = store;
         this.config = config;
         this.dedicatedColumns = dedicatedColumns;
         this.memory = memory;
-        this.clock = clock;
         this.metrics = new WorkerMetrics(registry);
     }
 
@@ -266,7 +258,7 @@ public final class BlockRewriter {
                         0,
                         null,
                         null)
-                .withLineage(BlockLineage.of(job.inputs(), clock.instant(), REMEMBERED));
+                .withLineage(BlockLineage.of(job.inputs()));
     }
 
     private static BlockMeta largest(BlockJob job) {

@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.Server;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -15,9 +16,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.UUID;
 
 /** Follows the recipe of docs/backup.md, with a merge at each point of the copy. */
@@ -77,16 +81,60 @@ class BackupTest {
     }
 
     @Test
-    void inputsOutlastASuccessorThatLacksItsData() throws IOException {
+    void oldInputsStayReplacedWithoutTheBlockBetweenTwoMerges() throws IOException {
+        source.pass(Duration.ofDays(3));
+        server.poller.poll();
+        server.turn();
+        assertThat(server.workAll()).isOne();
+        BlockMeta between = source.live().getFirst();
+        source.block(between.endTime(), 31);
+        source.pass(Duration.ofMinutes(20));
+        server.poller.poll();
+        server.turn();
+        assertThat(server.workAll()).isOne();
+
+        server.store.delete(TENANT, between.blockId());
+        backup.pass(Duration.between(backup.clock.instant(), source.clock.instant()));
+        mirror(-1);
+        Simulation.Server restored = backup.new Server("restored");
+        for (int turn = 0; turn < 3; turn++) {
+            restored.poller.poll();
+            restored.turn();
+            backup.pass(Duration.ofMinutes(2));
+        }
+
+        assertThat(backup.spans()).containsExactly(1L, 2L, 11L, 21L, 31L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void inputsOutlastASuccessorThatLacksItsData(boolean truncated) throws IOException {
         server.workAll();
         UUID merged = source.live().getFirst().blockId();
-        source.objects.delete(BlockStore.key(TENANT, merged, BlockStore.DATA));
+        String data = BlockStore.key(TENANT, merged, BlockStore.DATA);
+        if (truncated) {
+            source.objects.put(data, Arrays.copyOf(source.objects.get(data), 100));
+        } else {
+            source.objects.delete(data);
+        }
         runForHours(source, server);
 
         server.store.delete(TENANT, merged);
         runForHours(source, server);
 
         assertThat(source.spans()).containsExactly(1L, 2L, 11L, 21L);
+    }
+
+    @Test
+    void inputsThatNameNoSuccessorAreNeverRestored() throws IOException {
+        List<BlockMeta> inputs = source.live();
+        server.store.markCompacted(TENANT, inputs.getFirst().blockId()); // as Tempo and 0.5 do
+
+        runForHours(source, server);
+
+        assertThat(source.objects.listFolders("tenant/"))
+                .containsExactly(inputs.getLast().blockId().toString());
+        assertThat(source.spans()).hasSize(2);
     }
 
     @Test

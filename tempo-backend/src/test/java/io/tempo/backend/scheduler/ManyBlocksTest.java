@@ -11,6 +11,7 @@ import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
 import org.junit.jupiter.api.Test;
@@ -85,8 +86,10 @@ class ManyBlocksTest {
             BlockMeta merged =
                     meta(
                             job.output(),
-                            BlockLineage.of(job.inputs(), world.clock.instant(), DAY),
+                            BlockLineage.of(job.inputs()),
                             job.inputs().stream().mapToLong(BlockMeta::totalObjects).sum());
+            String data = BlockStore.key(TENANT, job.output(), BlockStore.DATA);
+            world.objects.put(data, new byte[(int) merged.size()]);
             server.scheduler.report(job.id(), new BlockJobResult.Rewritten(merged));
         }
     }

@@ -119,12 +119,7 @@ final class Simulation {
         final MemoryAccount memory = new MemoryAccount(1L << 30);
         final BlockRewriter rewriter =
                 new BlockRewriter(
-                        store,
-                        config.storage().trace().block(),
-                        t -> List.of(),
-                        memory,
-                        clock,
-                        metrics);
+                        store, config.storage().trace().block(), t -> List.of(), memory, metrics);
         final IndexStore indexes = new IndexStore(store, 4 << 20);
         final BlockIndexer indexer = new BlockIndexer(indexes, 16 << 20, metrics);
         final BackendScheduler scheduler;

@@ -270,7 +270,7 @@ public final class FrontendKit {
             BlockSpec spec =
                     BlockSpec.of(UUID.randomUUID(), TENANT.value(), BlockVersion.VPARQUET5)
                             .withLineage(
-                                    BlockLineage.of(inputs, Instant.now(), Duration.ofDays(1)));
+                                    BlockLineage.of(inputs));
             store.publish(new BlockMerger(spec, null, store::create).merge(readers).meta());
             for (BlockMeta input : inputs) {
                 store.markCompacted(TENANT, input.blockId());

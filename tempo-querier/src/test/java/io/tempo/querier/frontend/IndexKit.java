@@ -30,7 +30,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -157,7 +156,7 @@ final class IndexKit {
         }
         BlockSpec spec =
                 TestBlocks.withRowGroupBytes(spec(BlockVersion.VPARQUET5), 100_000)
-                        .withLineage(BlockLineage.of(inputs, Instant.EPOCH, Duration.ZERO));
+                        .withLineage(BlockLineage.of(inputs));
         BlockMeta merged = new BlockMerger(spec, dropped, store::create).merge(readers).meta();
         live.removeAll(inputs);
         if (merged != null) {

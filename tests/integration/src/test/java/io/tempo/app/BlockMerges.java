@@ -11,8 +11,6 @@ import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -84,7 +82,7 @@ final class BlockMerges implements AutoCloseable {
         }
         BlockSpec spec =
                 BlockSpec.of(UUID.randomUUID(), TENANT.value(), inputs.getFirst().version())
-                        .withLineage(BlockLineage.of(inputs, Instant.now(), Duration.ofDays(1)));
+                        .withLineage(BlockLineage.of(inputs));
         store.publish(new BlockMerger(spec, null, store::create).merge(readers).meta());
         for (BlockMeta input : inputs) {
             store.markCompacted(TENANT, input.blockId());

@@ -8,6 +8,7 @@ import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.DamagedBlockException;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
@@ -98,6 +99,20 @@ final class Successors {
                 || store.has(tenant, block, BlockStore.COMPACTED_META);
     }
 
+    /** An interrupted copy can leave a file out, or cut it short. */
+    private boolean hasAllData(TenantId tenant, UUID block) throws IOException {
+        try {
+            BlockMeta meta =
+                    store.has(tenant, block, BlockStore.META)
+                            ? store.meta(tenant, block)
+                            : store.compactedMeta(tenant, block);
+            String data = BlockStore.key(tenant, block, BlockStore.DATA);
+            return store.objects().stat(data).size() == meta.size();
+        } catch (NoSuchObjectException | DamagedBlockException incomplete) {
+            return false;
+        }
+    }
+
     /** Whether the store has the successor of a compacted block now, or the block needs none. */
     boolean allowDeleting(TenantId tenant, UUID block) throws IOException {
         UUID successor = read(tenant, block).orElse(null);
@@ -105,7 +120,7 @@ final class Successors {
             return true;
         }
         if (hasMeta(tenant, successor)) {
-            return store.has(tenant, successor, BlockStore.DATA);
+            return hasAllData(tenant, successor);
         }
         // A later merge may have the spans.
         TenantBlocks listed = context.blocks().blocks(tenant);
@@ -151,7 +166,7 @@ final class Successors {
         context.metrics().restored.increment();
         LOG.warn(
                 "block {} of tenant {} is live again: it was merged into block {}, which is"
-                    + " missing",
+                        + " missing",
                 id,
                 tenant,
                 successor);

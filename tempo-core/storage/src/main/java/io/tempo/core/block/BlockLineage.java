@@ -1,6 +1,5 @@
 package io.tempo.core.block;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -14,8 +13,7 @@ import java.util.UUID;
  * @param start of the earliest input, as its meta says
  * @param end of the latest input, as its meta says
  * @param level compaction level of the merged block
- * @param replaces the inputs, and the blocks that these replaced recently enough for queries to
- *     need it
+ * @param replaces the inputs, and the blocks that these replaced
  */
 public record BlockLineage(Instant start, Instant end, int level, List<UUID> replaces) {
 
@@ -24,13 +22,10 @@ public record BlockLineage(Instant start, Instant end, int level, List<UUID> rep
     }
 
     /**
-     * The lineage of a block that is merged from some others, at least one.
-     *
-     * @param now the current time; inputs that ended long ago do not pass on the blocks they
-     *     replaced
-     * @param remembered how long ago that is
+     * The lineage of a block that is merged from some others, at least one. The scheduler drops the
+     * ids of deleted blocks from old inputs, which keeps {@code replaces} from growing.
      */
-    public static BlockLineage of(List<BlockMeta> inputs, Instant now, Duration remembered) {
+    public static BlockLineage of(List<BlockMeta> inputs) {
         Instant start = inputs.getFirst().startTime();
         Instant end = inputs.getFirst().endTime();
         int level = 0;
@@ -42,9 +37,7 @@ public record BlockLineage(Instant start, Instant end, int level, List<UUID> rep
             replaces.add(input.blockId());
         }
         for (BlockMeta input : inputs) {
-            if (input.endTime().isAfter(now.minus(remembered))) {
-                replaces.addAll(input.replaces());
-            }
+            replaces.addAll(input.replaces());
         }
         return new BlockLineage(start, end, level + 1, new ArrayList<>(replaces));
     }

@@ -18,7 +18,7 @@ class BlockLineageTest {
         BlockMeta early = meta(2, NOON.minusSeconds(60), NOON.minusSeconds(30), List.of());
         BlockMeta late = meta(0, NOON.minusSeconds(40), NOON, List.of());
 
-        BlockLineage lineage = BlockLineage.of(List.of(late, early), NOON, Duration.ofDays(1));
+        BlockLineage lineage = BlockLineage.of(List.of(late, early));
 
         assertEquals(NOON.minusSeconds(60), lineage.start());
         assertEquals(NOON, lineage.end());
@@ -27,16 +27,17 @@ class BlockLineageTest {
     }
 
     @Test
-    void remembersWhatRecentInputsHadReplaced() {
+    void remembersWhatInputsOfAnyAgeHadReplaced() {
         UUID gone = UUID.randomUUID();
         UUID longGone = UUID.randomUUID();
         BlockMeta recent = meta(1, NOON.minusSeconds(60), NOON, List.of(gone));
         Instant old = NOON.minus(Duration.ofDays(2));
         BlockMeta ancient = meta(1, old, old, List.of(longGone));
 
-        BlockLineage lineage = BlockLineage.of(List.of(recent, ancient), NOON, Duration.ofDays(1));
+        BlockLineage lineage = BlockLineage.of(List.of(recent, ancient));
 
-        assertEquals(List.of(recent.blockId(), ancient.blockId(), gone), lineage.replaces());
+        assertEquals(
+                List.of(recent.blockId(), ancient.blockId(), gone, longGone), lineage.replaces());
     }
 
     private static BlockMeta meta(int level, Instant start, Instant end, List<UUID> replaces) {

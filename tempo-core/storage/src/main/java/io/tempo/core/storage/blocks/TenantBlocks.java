@@ -2,6 +2,7 @@ package io.tempo.core.storage.blocks;
 
 import io.tempo.core.block.BlockMeta;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -101,6 +102,24 @@ public final class TenantBlocks {
             compactedIds = ids;
         }
         return ids.contains(block);
+    }
+
+    /**
+     * The metas of blocks that are about to be rewritten. Those that ended more than a day ago name
+     * only the replaced blocks that still exist, so that the new block inherits no needless ids.
+     */
+    public List<BlockMeta> asInputs(List<BlockMeta> blocks, Instant now) {
+        Set<UUID> existing = ids();
+        List<BlockMeta> inputs = new ArrayList<>();
+        for (BlockMeta block : blocks) {
+            if (block.endTime().isAfter(now.minus(TenantPoll.REMEMBERED))) {
+                inputs.add(block);
+            } else {
+                List<UUID> kept = block.replaces().stream().filter(existing::contains).toList();
+                inputs.add(block.withReplaces(kept));
+            }
+        }
+        return inputs;
     }
 
     public boolean isEmpty() {

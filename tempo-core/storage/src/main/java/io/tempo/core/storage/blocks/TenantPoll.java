@@ -39,7 +39,7 @@ final class TenantPoll {
     private static final int MOST_LISTINGS = 5;
 
     /** No live-store holds the spans of a block for longer. */
-    private static final Duration REMEMBERED = Duration.ofDays(1);
+    static final Duration REMEMBERED = Duration.ofDays(1);
 
     private final BlockStore store;
     private final BlockList list;

@@ -36,8 +36,6 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 import java.io.IOException;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -49,8 +47,6 @@ import java.util.regex.Pattern;
 
 /** A merged block equals a block that was written from all spans at once. */
 class BlockMergerProperties {
-
-    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
     /** Children of a span have no order of their own, so their numbers may differ. */
     private static final Pattern PLACE_IN_TREE = Pattern.compile("SPAN_NESTED_SET_\\w+=-?\\d+ ");
@@ -75,11 +71,7 @@ class BlockMergerProperties {
             readers.add(input.open());
         }
         BlockSpec lineage =
-                spec.withLineage(
-                        BlockLineage.of(
-                                inputs.stream().map(Input::meta).toList(),
-                                NOW,
-                                Duration.ofDays(1)));
+                spec.withLineage(BlockLineage.of(inputs.stream().map(Input::meta).toList()));
         long memory = random.nextBoolean() ? BlockMerger.DEFAULT_MEMORY_BYTES : 10_000;
         Merged merged =
                 new BlockMerger(lineage, filter, s -> new BlockWriter(s, output), _ -> memory)

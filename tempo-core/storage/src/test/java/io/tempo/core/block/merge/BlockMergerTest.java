@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -100,7 +99,7 @@ class BlockMergerTest {
                 spec.withDedicatedColumns(new DedicatedColumnChoice().of(spec.version(), columns));
         MemoryBlock objects = new MemoryBlock();
         BlockMeta input = BlockWriter.write(columns, chosen, objects);
-        BlockLineage lineage = BlockLineage.of(List.of(input), NOW, Duration.ofDays(1));
+        BlockLineage lineage = BlockLineage.of(List.of(input));
         long memoryBytes = 1 << 20;
 
         BlockMeta meta =
@@ -201,7 +200,7 @@ class BlockMergerTest {
         List<BlockMeta> metas = inputs.stream().map(BlockReader::meta).toList();
         BlockSpec spec =
                 BlockSpec.of(UUID.randomUUID(), "t", BlockVersion.VPARQUET5)
-                        .withLineage(BlockLineage.of(metas, NOW, Duration.ofDays(1)));
+                        .withLineage(BlockLineage.of(metas));
         LongUnaryOperator revoking =
                 wanted -> {
                     if (wanted < BlockMerger.DEFAULT_MEMORY_BYTES) {
@@ -218,7 +217,7 @@ class BlockMergerTest {
         List<BlockMeta> metas = inputs.stream().map(BlockReader::meta).toList();
         BlockSpec spec =
                 BlockSpec.of(UUID.randomUUID(), "t", BlockVersion.VPARQUET5)
-                        .withLineage(BlockLineage.of(metas, NOW, Duration.ofDays(1)));
+                        .withLineage(BlockLineage.of(metas));
         return new BlockMerger(spec, filter, s -> new BlockWriter(s, output)).merge(inputs);
     }
 

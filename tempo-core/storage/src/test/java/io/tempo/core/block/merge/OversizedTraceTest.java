@@ -16,8 +16,6 @@ import io.tempo.core.testing.TestSpans;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
@@ -64,7 +62,7 @@ class OversizedTraceTest {
         List<BlockMeta> metas = inputs.stream().map(BlockReader::meta).toList();
         BlockSpec spec =
                 BlockSpec.of(UUID.randomUUID(), "t", BlockVersion.VPARQUET5)
-                        .withLineage(BlockLineage.of(metas, Instant.EPOCH, Duration.ZERO));
+                        .withLineage(BlockLineage.of(metas));
         MemoryBlock output = new MemoryBlock();
 
         BlockMeta meta =
