@@ -32,7 +32,7 @@ class BackendSchedulerTest {
         Simulation.Server process = busy.new Server("b");
         process.turn();
         process.workAll();
-        for (int i = 0; i < 19; i++) {
+        for (int i = 0; i < 35; i++) {
             busy.block(busy.clock.instant(), 10L * i + 1);
         }
         busy.pass(Duration.ofMinutes(1));
@@ -42,7 +42,7 @@ class BackendSchedulerTest {
 
         assertThat(busy.live())
                 .extracting(BlockMeta::totalObjects)
-                .containsExactlyInAnyOrder(16L, 1L, 1L, 1L);
+                .containsExactlyInAnyOrder(32L, 1L, 1L, 1L);
     }
 
     @Test
