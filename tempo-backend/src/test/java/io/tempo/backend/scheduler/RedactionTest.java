@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.linecorp.armeria.server.Server;
 
+import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Instances;
 import io.tempo.backend.redaction.Instances.Instance;
@@ -15,6 +17,7 @@ import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.State;
 import io.tempo.backend.redaction.TooManyRedactionsException;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -381,7 +384,7 @@ class RedactionTest {
         assertThat(server.list.blocks(TENANT).isEmpty()).isTrue();
     }
 
-    /** A merge of old blocks does not pass on which blocks its inputs have replaced. */
+    /** A worker of version 0.5 does not pass on which blocks old inputs have replaced. */
     @Test
     void aReplacedBlockIsNotKeptForLookupsWhenItsSuccessorIsMerged() throws IOException {
         Instant old = simulation.clock.instant().minus(Duration.ofDays(30));
@@ -393,6 +396,14 @@ class RedactionTest {
 
         simulation.block(old, 21);
         simulation.pass(Duration.ofMinutes(5));
+        server.poller.poll();
+        server.turn();
+        BlockJob job = server.scheduler.next(server.name).orElseThrow();
+        BlockMeta merged = ((BlockJobResult.Rewritten) server.rewriter.run(job)).output();
+        assertThat(merged.replaces()).contains(redacted);
+        List<UUID> inputs = job.inputs().stream().map(BlockMeta::blockId).toList();
+        server.scheduler.report(
+                job.id(), new BlockJobResult.Rewritten(merged.withReplaces(inputs)));
         run(server);
 
         assertThat(simulation.live()).hasSize(1);
