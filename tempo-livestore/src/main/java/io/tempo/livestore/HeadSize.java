@@ -2,6 +2,8 @@ package io.tempo.livestore;
 
 import io.tempo.core.columns.ColumnSizes;
 
+import java.util.Optional;
+
 /**
  * Decides when a tenant's head is full, and with how much room the next one begins. Columns that
  * grow by doubling allocate up to four times what they hold, so a head that follows a full one gets
@@ -31,6 +33,12 @@ final class HeadSize {
     private final long maxMemoryBytes;
     private double blockBytesPerWireByte = FIRST_GUESS;
     private double fillPerTrace;
+
+    /**
+     * Of the last closed segment, if it was large. Partly received traces have other proportions.
+     */
+    private Optional<ColumnSizes> proportions = Optional.empty();
+
     private ColumnSizes next = ColumnSizes.SMALL;
 
     HeadSize(long maxBlockBytes, long maxMemoryBytes) {
@@ -58,6 +66,7 @@ final class HeadSize {
 
     /** Notes the final size of a segment's traces. */
     void closed(Segment segment) {
+        proportions = Optional.of(segment.sizes()).filter(_ -> fill(segment) >= EXPECTED_FILL / 2);
         fillPerTrace = fill(segment) / Math.max(1, segment.columns().traceCount);
     }
 
@@ -65,11 +74,15 @@ final class HeadSize {
     void filled(Segment head) {
         ColumnSizes used = head.sizes();
         next =
-                used.scaledTo(
-                        (long)
-                                Math.min(
-                                        used.memoryBytes() / Math.min(1, fill(head)) * GROWTH,
-                                        maxMemoryBytes * ROOM_PART));
+                proportions
+                        .orElse(used)
+                        .scaledTo(
+                                (long)
+                                        Math.min(
+                                                used.memoryBytes()
+                                                        / Math.min(1, fill(head))
+                                                        * GROWTH,
+                                                maxMemoryBytes * ROOM_PART));
     }
 
     /** Heap bytes that the next head will begin with. */

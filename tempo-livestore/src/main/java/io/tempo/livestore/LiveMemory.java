@@ -8,6 +8,9 @@ final class LiveMemory {
     /** However small the limit is, so much overhead does not stop the store. */
     private static final long MIN_OVERHEAD_LIMIT = 16 << 20;
 
+    /** Of the limit, for heads and draining segments. */
+    static final double OPEN_SHARE = 0.56;
+
     private final long limit;
     private final AtomicLong segments = new AtomicLong();
     private final AtomicLong overhead = new AtomicLong();
@@ -74,7 +77,7 @@ final class LiveMemory {
 
     /** Whether heads leave too little room for the segments that are being written. */
     boolean areHeadsTooLarge() {
-        return heads.get() > limit / 2;
+        return heads.get() > limit * OPEN_SHARE;
     }
 
     /** Whether it is time to make room. */

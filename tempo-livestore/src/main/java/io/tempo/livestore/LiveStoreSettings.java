@@ -131,12 +131,12 @@ public record LiveStoreSettings(
 
     /** Memory of a tenant's head and draining segments; the rest is for those being written. */
     long maxOpenBytes() {
-        long most = memoryLimitBytes / 2;
-        return maxLiveTracesBytes > 0 ? Math.min(most, maxLiveTracesBytes / 2) : most;
+        long most = maxLiveTracesBytes > 0 ? Math.min(memoryLimitBytes, maxLiveTracesBytes) : memoryLimitBytes;
+        return (long) (most * LiveMemory.OPEN_SHARE);
     }
 
     /** Memory at which a segment is closed, whatever its block would be. Three stay open. */
     long maxHeadMemoryBytes() {
-        return maxOpenBytes() / 9 * 4;
+        return maxOpenBytes() / 5 * 2;
     }
 }

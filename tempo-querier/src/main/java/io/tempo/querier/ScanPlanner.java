@@ -46,6 +46,9 @@ final class ScanPlanner {
     /** Traces are few if they are at most one in so many. */
     private static final int FEW = 8;
 
+    /** A filter is tried if it is expected to pass at most so many spans for each trace. */
+    private static final double MAX_PROBED_ROWS = 2;
+
     private final Task.OfTables<?> task;
     private final JobResources job;
     private final PartTests partTests;
@@ -140,7 +143,8 @@ final class ScanPlanner {
     private Optional<Few> byFlatTable(
             BlockIndexReader index, List<Probe> probes, TraceTable table) {
         for (Probe probe : probes) {
-            if (probe.scan.expectedRows() <= table.traceCount() && fetch(index, probe.scan)) {
+            if (probe.scan.expectedRows() <= MAX_PROBED_ROWS * table.traceCount()
+                    && fetch(index, probe.scan)) {
                 BitSet traces = probe.scan.traces();
                 partTests.addFilter(probe.filter, table, traces);
                 if (areFew(traces, table)) {

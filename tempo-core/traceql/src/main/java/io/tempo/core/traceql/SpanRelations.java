@@ -185,7 +185,9 @@ public final class SpanRelations {
         List<FieldExpression> ofOneSpan = new ArrayList<>();
         List<FieldExpression> required = new ArrayList<>();
         for (FieldExpression condition : operands(filter, Operator.AND)) {
-            if (condition instanceof BinaryOperation any && any.operator() == Operator.OR) {
+            if (isPlain(condition)) {
+                ofOneSpan.add(condition);
+            } else if (condition instanceof BinaryOperation any && any.operator() == Operator.OR) {
                 operands(any, Operator.OR).stream()
                         .map(SpanRelations::required)
                         .reduce(SpanRelations::either)
@@ -198,16 +200,8 @@ public final class SpanRelations {
                             instanceof BinaryOperation(Operator operator, Field field, Literal _, _)
                     && operator.isBoolean()
                     && !operator.isLogical()) {
-                // Only such comparisons cannot fail on spans that the query would not have tested.
-                if (isOfSpan(field) && !relates(condition)) {
-                    ofOneSpan.add(condition);
-                } else if (needsError(condition)) {
-                    required.add(
-                            new BinaryOperation(
-                                    Operator.NOT_EQUAL,
-                                    new IntrinsicField(Intrinsic.SPAN_OUTCOME, field.at()),
-                                    new Literal(OK, field.at()),
-                                    field.at()));
+                if (needsError(condition)) {
+                required.add(new BinaryOperation(Operator.NOT_EQUAL, new IntrinsicField(Intrinsic.SPAN_OUTCOME, field.at()), new Literal(OK, field.at()), field.at()));
                 } else if (isOfRoot(field) || !relates(condition)) {
                     required.add(condition);
                 }
@@ -231,6 +225,20 @@ public final class SpanRelations {
                 && field == Intrinsic.TRACE_OUTCOME
                 && operator
                         == (value.text().equals(OK.text()) ? Operator.NOT_EQUAL : Operator.EQUAL);
+    }
+
+    /**
+     * Whether a condition only compares a span's own fields with constants. These cannot fail on
+     * spans that the query would not have tested.
+     */
+    private static boolean isPlain(FieldExpression condition) {
+        if (condition instanceof BinaryOperation chain && chain.operator().isLogical()) {
+            return operands(chain, chain.operator()).stream().allMatch(SpanRelations::isPlain);
+        }
+        return condition instanceof BinaryOperation(Operator operator, Field field, Literal _, _)
+                && operator.isBoolean()
+                && isOfSpan(field)
+                && !relates(condition);
     }
 
     /** Conditions on events and links stay apart: whether they share one depends on the query. */
