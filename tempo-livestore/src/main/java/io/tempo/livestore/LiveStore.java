@@ -579,7 +579,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             if (!tasks.awaitIdle(Duration.ofNanos(deadline - System.nanoTime()))) {
                 return false;
             }
-            // Segments that were cut before the flush may have carried traces over to new heads.
+            // Requests that were under way may have begun new heads.
             tenants.all().forEach(tenant -> tenant.cut(CutReason.IMMEDIATE));
             submitDue();
             while (awaitIdle(Duration.ofNanos(deadline - System.nanoTime()))) {

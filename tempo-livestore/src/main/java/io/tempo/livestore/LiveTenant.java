@@ -216,7 +216,7 @@ final class LiveTenant {
                 headSize.filled(head);
                 cutHead(CutReason.MAX_BLOCK_BYTES);
             }
-            closeDrained(now);
+            closeFull();
             return new Pushed(result, logged, cut.size() > closedBefore);
         } finally {
             lock.unlock();
@@ -413,12 +413,16 @@ final class LiveTenant {
         context.metrics().cut(reason);
     }
 
-    /** Closes the draining segments that are full, whose traces have ended, or that must yield. */
+    /** Closes the draining segments whose traces have ended. */
     private void closeDrained(long nowMillis) {
+        draining.stream().filter(one -> !one.growing.anyAt(nowMillis)).toList().forEach(this::close);
+    }
+
+    /** Closes those that are full, and the oldest ones if open segments take too much. */
+    private void closeFull() {
         long most = context.settings().maxOpenBytes();
         for (Segment segment : List.copyOf(draining)) {
             if (headSize.isFull(segment)
-                    || !segment.growing.anyAt(nowMillis)
                     || draining.size() > MAX_DRAINING
                     || headMemoryBytes + headSize.nextRoomBytes() > most) {
                 close(segment);

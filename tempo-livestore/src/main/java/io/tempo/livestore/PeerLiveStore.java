@@ -266,7 +266,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         if (now == null || partition != Member.partition(now.id) || isFenced()) {
             throw new NotOwnedException(partition);
         }
-        // A takeover may rebuild traces in their old segment that were since carried to a new one.
+        // A takeover may be rebuilding these segments without this instance knowing.
         List<String> doubts =
                 now.log.flatMap(BucketLog::stallReason).isPresent()
                         ? List.of("an instance cannot write its log, and may have been taken over")

@@ -116,7 +116,7 @@ class PeerSchedulesTest {
         }
 
         private void send(Instance instance) {
-            // Traces get spans for a while, so that some are carried over to the next segment.
+            // Traces get spans for a while, so that some go to a draining segment.
             long newest = peers.elapsed().toSeconds() / 10;
             instance.send(peers.request(random.longs(2, newest, newest + 3).toArray()));
         }

@@ -54,8 +54,10 @@ final class WriterBacklogTest {
     private Segment fill(int segments) throws Exception {
         LoadShape shape = new LoadShape(1);
         for (int i = 0; tenant.cutSegments().size() < segments; i++) {
-            long now = i * 60_000L; // so that segments drain one by one
-            tenant.push(LiveStoreKit.batch(shape.request(i, 1_777_636_800_000_000_000L)), now);
+            tenant.push(LiveStoreKit.batch(shape.request(i, 1_777_636_800_000_000_000L)), 0);
+            if (tenant.headMemoryBytes() > 1 << 20) {
+                tenant.cut(Segment.CutReason.IMMEDIATE);
+            }
         }
         return tenant.cutSegments().getFirst();
     }

@@ -50,7 +50,7 @@ final class LiveSpans implements RecentSpans {
         if (liveStore.areStored(tenant, named)) {
             return true;
         }
-        // Traces that were still receiving spans were carried over into the next block.
+        // A flush also retries the blocks that have failed.
         if (isDue()) {
             flush();
         }

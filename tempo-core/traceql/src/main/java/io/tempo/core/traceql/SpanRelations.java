@@ -201,7 +201,12 @@ public final class SpanRelations {
                     && operator.isBoolean()
                     && !operator.isLogical()) {
                 if (needsError(condition)) {
-                required.add(new BinaryOperation(Operator.NOT_EQUAL, new IntrinsicField(Intrinsic.SPAN_OUTCOME, field.at()), new Literal(OK, field.at()), field.at()));
+                    required.add(
+                            new BinaryOperation(
+                                    Operator.NOT_EQUAL,
+                                    new IntrinsicField(Intrinsic.SPAN_OUTCOME, field.at()),
+                                    new Literal(OK, field.at()),
+                                    field.at()));
                 } else if (isOfRoot(field) || !relates(condition)) {
                     required.add(condition);
                 }
