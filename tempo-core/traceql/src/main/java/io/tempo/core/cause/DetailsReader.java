@@ -23,7 +23,6 @@ public final class DetailsReader {
                     NumberField.SPAN_PARENT_ID,
                     NumberField.SPAN_KIND,
                     NumberField.SPAN_STATUS,
-                    StringField.SPAN_OUTCOME,
                     StringField.SPAN_NAME,
                     StringField.SPAN_TRACE_STATE,
                     new TableColumn.AttributeKeys(AttributeScope.SPAN),
@@ -44,7 +43,7 @@ public final class DetailsReader {
         this.texts = new SpanTexts(table);
     }
 
-    /** What every trace needs for a hint. */
+    /** What to read first for a hint. The keys tell where outcomes and texts are. */
     public static List<TableColumn> columns(DetailsHint hint) {
         return hint == DetailsHint.SAMPLING ? List.of(StringField.SPAN_TRACE_STATE) : COLUMNS;
     }
@@ -54,12 +53,10 @@ public final class DetailsReader {
         if (hint == DetailsHint.SAMPLING) {
             return sampling(trace);
         }
+        texts.readAhead();
         SpanTree tree = new SpanTree(table, trace);
         if (tree.roots().length == 0) {
             return TraceDetails.NONE;
-        }
-        if (hint == DetailsHint.CALLS || Arrays.stream(tree.spans()).anyMatch(tree::hasFailed)) {
-            texts.readAhead();
         }
         Cause cause = new Cause(tree, texts);
         Map<TraceCause, TraceCause> others = new LinkedHashMap<>();
@@ -154,7 +151,6 @@ public final class DetailsReader {
             request.setServiceName(texts.service(top)).setName(texts.name(top));
         }
         if (hint == DetailsHint.CAUSE && RequestName.saysNothing(texts.name(top))) {
-            texts.readAhead();
             request.setPath(SpanError.cut(texts.path(top)));
         }
         int named = RequestName.spanBelowRoot(tree, texts);
