@@ -54,9 +54,7 @@ public final class ErrorGroups {
         StratifiedSample sample = new StratifiedSample(drawUniform());
         isSampled = sample.uniform().size().sampled();
         steps = isSampled ? SpanCounts.ofErrors(source, selection, stepSeconds) : SpanCounts.NONE;
-        if (isSampled) {
-            drawRareOperations(sample);
-        }
+        Optional<RareMessages> rare = isSampled ? Optional.of(drawRareErrors(sample)) : Optional.empty();
         warnings.addAll(sample.warnings());
         List<ErrorGroup.Occurrence> all =
                 sample.traces().stream()
@@ -68,6 +66,7 @@ public final class ErrorGroups {
         traces = requestsOf(all);
         incompleteRequests = total(traces.stream()) - total(requestsOf(origins).stream());
         groups = group(origins);
+        rare.flatMap(messages -> messages.warning(groups)).ifPresent(warnings::add);
     }
 
     /** Searches for the errors, and counts them in steps of this length. */
@@ -85,7 +84,7 @@ public final class ErrorGroups {
         return mayFit ? Sample.draw(source, request.from(new SampleExtent(1, 1, 0))) : some;
     }
 
-    private void drawRareOperations(StratifiedSample sample) throws InterruptedException {
+    private RareMessages drawRareErrors(StratifiedSample sample) throws InterruptedException {
         // The last step may reach beyond the range.
         SpanCounts counts =
                 selection.seconds() % stepSeconds == 0
@@ -100,11 +99,18 @@ public final class ErrorGroups {
                                 Sample.draw(
                                         source,
                                         request(Stratum.condition(strata), size).from(extent)));
+        RareMessages messages = new RareMessages(source, selection, sample);
+        Optional<String> rare = messages.condition();
+        if (rare.isPresent()) {
+            Sample.Request all = request(rare.get(), SAMPLE_SIZE).from(new SampleExtent(1, 1, 0));
+            sample.add(Sample.draw(source, all), List.of());
+        }
         if (selection.canBeCounted()) {
             sample.calibrate(counts);
         }
         warnings.addAll(counts.warnings());
         warnings.addAll(StratifiedSample.unexplained(left));
+        return messages;
     }
 
     private Sample.Request request(String condition, int size) {

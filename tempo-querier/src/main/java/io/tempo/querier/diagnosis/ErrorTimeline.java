@@ -127,10 +127,12 @@ final class ErrorTimeline {
                 group.occurrences().stream()
                         .mapToDouble(one -> one.weight() / one.trace().details().adjustedCount())
                         .sum();
-        double surprise =
-                group.occurrences().size() * Math.log1p((quiet + earlierRequests) / since);
         if (earlier == 0) {
-            return surprise >= SURPRISE ? "new" : "";
+            return beginsAbruptly(group, first, quiet + earlierRequests) ? "new" : "";
+        }
+        // The earlier errors of the operation may be of other groups.
+        if (quiet >= since && beginsAbruptly(group, first, quiet)) {
+            return "growing";
         }
         double traffic = since / (quiet + earlierRequests);
         return stored >= MIN_GROWTH * traffic * earlier
@@ -138,5 +140,20 @@ final class ErrorTimeline {
                         && RankTest.growth(stored, earlier, traffic) >= RankTest.significant(1)
                 ? "growing"
                 : "";
+    }
+
+    /**
+     * Whether so many requests without the error, before its first step, are unlikely to be chance.
+     * They are compared with only as many after it, since a later burst says nothing about them.
+     */
+    private boolean beginsAbruptly(ErrorGroup group, int first, double quiet) {
+        int last = first;
+        double after = requests[first];
+        while (after < quiet && last + 1 < requests.length) {
+            after += requests[++last];
+        }
+        int end = last;
+        long seen = group.occurrences().stream().filter(one -> step(one.startMillis()) <= end).count();
+        return seen * Math.log1p(quiet / Math.max(1, after)) >= SURPRISE;
     }
 }

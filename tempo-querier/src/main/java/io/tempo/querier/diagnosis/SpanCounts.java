@@ -30,12 +30,15 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
     static final SpanCounts NONE = new SpanCounts(Map.of(), List.of());
     static final String ROOTS = "nestedSetParent < 0";
 
-    private static final int MAX_SERIES = 20_000;
+    static final int MAX_SERIES = 20_000;
     private static final String TOO_MANY =
             "There are too many span names to count them all, so rare errors may be missing. Choose"
                     + " a shorter time or a narrower query.";
     private static final String WEIGHTED = " with (extrapolate=true)";
     private static final String OUTCOME = "span:outcome";
+
+    /** The fields that tell the stratum of an error. */
+    static final String ERROR_FIELDS = "resource.service.name, name, " + OUTCOME;
 
     /** The stored spans with errors. A selection that cannot be counted stands for all traces. */
     static SpanCounts ofErrors(TraceSource source, Selection selection, long stepSeconds)
@@ -44,7 +47,7 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
                 source,
                 selection,
                 SpanOutcome.ANY_ERROR,
-                " by (resource.service.name, name, " + OUTCOME + ")",
+                " by (" + ERROR_FIELDS + ")",
                 stepSeconds);
     }
 
@@ -83,9 +86,7 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
             String clauses,
             long stepSeconds)
             throws InterruptedException {
-        Selection traces = selection.canBeCounted() ? selection : selection.everything();
-        String query =
-                traces.spans("{ " + condition + " }").query() + " | count_over_time()" + clauses;
+        String query = query(selection, condition, clauses);
         long start = TimeUnit.SECONDS.toNanos(selection.startSeconds());
         long step = TimeUnit.SECONDS.toNanos(Math.min(stepSeconds, selection.seconds()));
         TimeAxis axis =
@@ -113,7 +114,12 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
         return new SpanCounts(steps, warnings);
     }
 
-    private static Stratum stratum(List<KeyValue> labels) {
+    static String query(Selection selection, String condition, String clauses) {
+        Selection traces = selection.canBeCounted() ? selection : selection.everything();
+        return traces.spans("{ " + condition + " }").query() + " | count_over_time()" + clauses;
+    }
+
+    static Stratum stratum(List<KeyValue> labels) {
         String outcome = ExamplePaths.textOf(labels, OUTCOME);
         Stratum.Spans errors =
                 outcome.equals(SpanOutcome.REFUSED.word())

@@ -140,6 +140,40 @@ class ErrorGroupsTest {
     }
 
     @Test
+    void rareMessagesOfAnOperationThatOftenFailsAreListedAndCountedExactly() throws Exception {
+        source.add(1001, 9000, server("web", 5).failing("busy"));
+        for (String message : List.of("disk full", "no user 7", "no user 8", "a\n".repeat(400), "lost")) {
+            source.add(1001, 1, server("web", 5).failing(message));
+        }
+        ErrorReport report = report();
+        assertThat(report.groups()).map(Group::failed).containsExactly(9000L, 2L, 1L, 1L, 1L);
+        assertThat(report.warnings()).isEmpty();
+    }
+
+    @Test
+    void frequentErrorsWithoutAStatusMessageAreSaidToHideRareOnes() throws Exception {
+        source.add(1001, 3000, server("web", 5).with("http.status_code", "500"));
+        assertThat(report().warnings()).singleElement().asString().contains("web serve", "may be missing");
+    }
+
+    @Test
+    void aLaterBurstDoesNotMakeAChronicErrorNew() throws Exception {
+        source.add(990, 600, server("web", 5)).add(1040, 300, server("web", 5).failing("busy"));
+        source.add(1001, 6, server("web", 5).failing("busy"));
+        assertThat(report().groups()).map(Group::trend).containsExactly("");
+    }
+
+    @Test
+    void anErrorThatBeginsBesideAChronicOneOfItsOperationComesFirst() throws Exception {
+        Call chronic = server("web", 5).failing("busy");
+        source.add(920, 300, chronic).add(980, 300, chronic).add(1040, 300, chronic);
+        source.add(1071, 60, server("web", 5).failing("disk full"));
+        assertThat(report().groups())
+                .extracting(Group::message, Group::trend)
+                .containsExactly(tuple("disk full", "growing"), tuple("busy", ""));
+    }
+
+    @Test
     void aCallWhoseCalleeHasNotArrivedIsNoGroupButADeadCalleeIs() throws Exception {
         long recent = SpanSource.PRESENT - 2;
         source.add(
