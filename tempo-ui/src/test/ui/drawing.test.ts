@@ -32,6 +32,12 @@ test('a large map is small enough to read, and has the way to a rare failure', (
   equal(draw(nodes, edges, true).boxes.size, 300);
 });
 
+test('a large map has a failing service that nobody calls', () => {
+  const { nodes, edges } = treeOf(300);
+  nodes.push({ id: 'worker', name: 'worker', kind: 'service', requests: 9, failed: 9 });
+  equal(draw(nodes, edges, false).boxes.has('worker'), true);
+});
+
 test('no label covers a line', () => {
   const { nodes, edges } = treeOf(16);
   const drawing = draw(nodes, edges, false);

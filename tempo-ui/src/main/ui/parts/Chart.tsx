@@ -6,7 +6,7 @@ import { textOf, visible } from '../api/values';
 import type { Range } from '../state/range';
 import { Store, useStore } from '../state/store';
 import { change, linkTo, show } from '../state/url';
-import { hue, hueAt } from './colour';
+import { hueAt, paletteOf, type Colour } from './colour';
 import { amount, axisTime, duration, roundTimes, ticks, time } from './format';
 import { useWidth } from './Parts';
 import { ReleaseMarks } from './ReleaseMarks';
@@ -68,10 +68,10 @@ export function Chart({
   const [from, setFrom] = useState<number>();
   const at = useStore(cursor);
   useEffect(() => () => cursor.set(undefined), []);
-  const lines = useMemo(
-    () => series.map((one, i) => lineOf(one, i, range)).sort((a, b) => mean(b) - mean(a)),
-    [series, range],
-  );
+  const lines = useMemo(() => {
+    const hue = paletteOf(series.flatMap((one) => serviceOf(one) ?? []));
+    return series.map((one, i) => lineOf(one, i, range, hue)).sort((a, b) => mean(b) - mean(a));
+  }, [series, range]);
   // Series hidden in the legend are hidden in the chart, too.
   const listed = all ? lines : lines.slice(0, MOST);
   const shown =
@@ -327,11 +327,16 @@ function zoom({ start, end }: Range): void {
 // All charts of a page share one cursor time.
 const cursor = new Store<number | undefined>(undefined);
 
-function lineOf(series: Series, index: number, range: Range): Line {
+function serviceOf(series: Series): string | undefined {
+  const labels = (series.labels ?? []).filter(({ key }) => key !== '__name__');
+  return labels.length === 1 && labels[0]!.key.endsWith('service.name') ? textOf(labels[0]!.value) : undefined;
+}
+
+function lineOf(series: Series, index: number, range: Range, hue: (service: string) => Colour): Line {
   const start = range.start * 1000;
   const labels = (series.labels ?? []).filter(({ key }) => key !== '__name__');
   const quantile = labels.find(({ key }) => key === 'p');
-  const service = labels.length === 1 && labels[0]!.key.endsWith('service.name') ? textOf(labels[0]!.value) : undefined;
+  const service = serviceOf(series);
   const samples = (series.samples ?? []).filter(({ timestampMs }) => Number(timestampMs) >= start);
   return {
     name:

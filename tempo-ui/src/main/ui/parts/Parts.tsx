@@ -1,12 +1,12 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError } from '../api/client';
 import { visible } from '../api/values';
 import { retry } from '../state/retry';
 import { change, currentView } from '../state/url';
 import { CANCELLED } from '../state/work';
-import { hue } from './colour';
+import { Palette } from './colour';
 
 /** As a `ref`, focuses an element when it is mounted. */
 export function focusFirst(element: HTMLElement | null): void {
@@ -14,6 +14,7 @@ export function focusFirst(element: HTMLElement | null): void {
 }
 
 export function Service({ name }: { name: string }) {
+  const hue = useContext(Palette);
   return (
     <span class="service" style={hue(name)}>
       {visible(name)}

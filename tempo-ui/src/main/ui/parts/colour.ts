@@ -1,3 +1,5 @@
+import { createContext } from 'preact';
+
 export interface Colour {
   [property: string]: string;
   '--hue': string;
@@ -6,20 +8,35 @@ export interface Colour {
 
 /** Hues that are easy to tell apart, each in a dark and a light shade. Red is left for errors. */
 const HUES = [255, 150, 75, 310, 200, 115, 345];
-const [FIRST_HUE, LAST_HUE] = [60, 345];
-const SHADES = 3;
+const COLOURS = 2 * HUES.length;
 
-/** A service's colour. It follows from the name alone (by FNV-1a), so it is the same for everyone. */
-export function hue(service: string): Colour {
+/** By FNV-1a. */
+function indexOf(service: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < service.length; i++) {
     hash = Math.imul(hash ^ service.charCodeAt(i), 0x01000193) >>> 0;
   }
-  return {
-    '--hue': String(FIRST_HUE + (hash % (LAST_HUE - FIRST_HUE))),
-    '--shade': String(((hash >>> 16) % SHADES) / (SHADES - 1)),
-  };
+  return hash % COLOURS;
 }
+
+/** A service's colour. It follows from the name alone, so it is the same for everyone. */
+export function hue(service: string): Colour {
+  return hueAt(indexOf(service));
+}
+
+/** Like `hue`, for services that one picture must tell apart: those whose colour is taken get a free one. */
+export function paletteOf(services: string[]): typeof hue {
+  const owners = new Map([...services].sort().map((service) => [indexOf(service), service]));
+  const free = [...Array(COLOURS).keys()].filter((index) => !owners.has(index));
+  const displaced = [...new Set(services)]
+    .sort()
+    .filter((service) => owners.get(indexOf(service)) !== service)
+    .slice(0, free.length);
+  return (service) => hueAt(free[displaced.indexOf(service)] ?? indexOf(service));
+}
+
+/** The colours of services in a part of the page. */
+export const Palette = createContext(hue);
 
 /** Colours for a list of other things; neighbours differ clearly. */
 export function hueAt(index: number): Colour {

@@ -3,7 +3,7 @@ import { annotationsOf, type Annotations } from './annotations';
 import { aligned, type Move } from './clocks';
 import { compared, type Comparison } from './comparison';
 import { flameOf, type Frame } from './flame';
-import { halves, idOf, type Trace } from './model';
+import { ERROR, halves, idOf, type Trace } from './model';
 import {
   detailsIn,
   oneTraceOf,
@@ -17,7 +17,7 @@ import {
 import { readOutline, type Outline } from './outline';
 import { repeatsIn, type Repeat } from './repeats';
 import { attributeNames, groupsOf, type Group } from './statistics';
-import { treeOf } from './tree';
+import { runsIn, treeOf } from './tree';
 
 /** An event and the position of its span. */
 export interface EventOfSpan extends SpanEvent {
@@ -78,6 +78,14 @@ export class Analysis {
   /** The trace corrected for clock skew, and how far spans were shifted. */
   aligned(): { trace: Trace; moves: Move[] } {
     return aligned(this.trace);
+  }
+
+  /** Gives the spans at some positions the status error. */
+  markFailed(places: Int32Array): Trace {
+    this.trace = { ...this.trace, status: this.trace.status.slice() };
+    places.forEach((place) => (this.trace.status[place] = ERROR));
+    this.trace.runs = runsIn(this.trace);
+    return this.trace;
   }
 
   /** How another trace differs from this one. */

@@ -153,3 +153,13 @@ export function firstReceived(trace: Trace): number {
   const root = trace.status.findIndex((status, place) => status !== ABSENT && trace.parent[place]! < 0);
   return root >= 0 ? root : Math.min(1, trace.count - 1);
 }
+
+export function servicesIn({ count, service, status, texts }: Trace): string[] {
+  const seen = new Uint8Array(texts.length);
+  for (let place = 0; place < count; place++) {
+    if (status[place] !== ABSENT) {
+      seen[service[place]!] = 1;
+    }
+  }
+  return texts.filter((_, id) => seen[id] === 1);
+}

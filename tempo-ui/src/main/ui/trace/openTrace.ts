@@ -65,6 +65,10 @@ export class OpenTrace {
   /** The same trace, corrected for clock skew. */
   async aligned(): Promise<OpenTrace> {
     const { trace, moves } = await this.analyst.aligned();
+    return this.with(trace, moves);
+  }
+
+  private with(trace: Trace, moves: Move[]): OpenTrace {
     const open = new OpenTrace(this.id, trace, this.analyst, this.inFile, moves);
     open.whole = this.whole;
     return open;
@@ -79,11 +83,13 @@ export class OpenTrace {
     return this.isFile ? diagnosisOfSpans(await this.analyst.otlp(), signal) : diagnosisOf(this.id, signal);
   }
 
-  /** The positions of the spans that the server finds to have failed although their status does not say so. */
-  async otherFailures({ outcome }: Diagnosis, signal: AbortSignal): Promise<Int32Array> {
-    return outcome && !this.isFile && this.hasValues
-      ? this.find('{ span:outcome = "failed" && status != error }', signal)
-      : new Int32Array();
+  /** The same trace, with the status error on all spans that the server finds to have failed. */
+  async withOutcomes(signal: AbortSignal): Promise<OpenTrace> {
+    if (this.isFile || !this.hasValues || this.trace.count === 0) {
+      return this;
+    }
+    const places = await this.find('{ span:outcome = "failed" && status != error }', signal);
+    return places.length === 0 ? this : this.with(await this.analyst.markFailed(places), this.moves);
   }
 
   /** Whether the browser can hold the values of all spans. */

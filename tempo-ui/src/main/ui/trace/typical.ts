@@ -30,7 +30,7 @@ export async function typicalFor(id: string, trace: Trace, signal: AbortSignal):
     `resource.service.name = ${JSON.stringify(serviceOf(trace, top))}`,
     `name = ${JSON.stringify(nameOf(trace, top))}`,
     conditionText(top === 0 ? ROOT : TOP),
-    'status != error',
+    'span:outcome = "ok"',
     `trace:id != ${JSON.stringify(id)}`,
   ].join(' && ');
   const at = Number(trace.start / 1_000_000_000n);

@@ -19,7 +19,7 @@ import { ComparedSpans } from './ComparedSpans';
 export function Compare() {
   const { a, b, typical, tenant } = useView();
   const { value: second, failure } = useAnswer(
-    async (signal) => (b ? OpenTrace.read(b, signal) : undefined),
+    async (signal) => (b ? (await OpenTrace.read(b, signal)).withOutcomes(signal) : undefined),
     [b, tenant],
   );
   const wantsTypical = !a || typical !== undefined;
@@ -32,7 +32,10 @@ export function Compare() {
       change({ a: partners.ids[0], typical: '1' }, true);
     }
   }, [partners]);
-  const first = useAnswer(async (signal) => (a ? OpenTrace.read(a, signal) : undefined), [a, tenant]);
+  const first = useAnswer(
+    async (signal) => (a ? (await OpenTrace.read(a, signal)).withOutcomes(signal) : undefined),
+    [a, tenant],
+  );
   const both = useAnswer(
     async () => (first.value && second ? first.value.analyst.compared(second.trace) : undefined),
     [first.value, second],

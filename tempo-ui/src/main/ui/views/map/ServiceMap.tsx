@@ -10,7 +10,7 @@ import { QueryBar } from '../../query/QueryBar';
 import { selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
 import { change, linkTo, useView, type View } from '../../state/url';
-import { draw } from './drawing';
+import { draw, failingAlone } from './drawing';
 import { exploreLink, tracesLink } from './links';
 import { MapPicture } from './MapPicture';
 
@@ -60,6 +60,7 @@ function Connections({ graph, view }: { graph: Graph; view: View }) {
   const wanted = graph.nodes.filter((node) => !focus || node === focus || ends.has(node.id));
   const drawing = useMemo(() => draw(wanted, edges, all), [graph, focus, all]);
   const failing = edges.filter(({ failed }) => failed > 0);
+  const alone = failingAlone(wanted, graph.edges).length;
   const undrawn = failing.filter((edge) => !drawing.lines.has(edge)).length;
   const isPart = drawing.lines.size < edges.length || drawing.boxes.size < wanted.length;
   const rows = all ? edges : edges.slice(0, Math.max(ROWS_AT_FIRST, failing.length));
@@ -73,6 +74,7 @@ function Connections({ graph, view }: { graph: Graph; view: View }) {
           )}
           {isPart &&
             ` · ${drawing.lines.size} are drawn, ${undrawn > 0 ? `and ${undrawn} with failures are only in the table` : 'the failing paths and the busiest'}`}
+          {alone > 0 && <span class="wrongs">{` · ${count(alone, 'service')} failing without a failed call`}</span>}
         </p>
         {isPart && (
           <button type="button" class="quiet" onClick={() => setAll(true)}>

@@ -40,7 +40,11 @@ export function draw(nodes: MapNode[], edges: Edge[], all: boolean): Drawing {
   if (all || edges.length === 0) {
     return measured(pack(ids, edges), edges);
   }
-  const layoutOf = (some: Edge[]) => layOut([...new Set(some.flatMap(({ from, to }) => [from, to]))], some);
+  const alone = failingAlone(nodes, edges)
+    .slice(0, READABLE.rows / 2)
+    .map(({ id }) => id);
+  const layoutOf = (some: Edge[]) =>
+    layOut([...new Set([...alone, ...some.flatMap(({ from, to }) => [from, to])])], some);
   const chosen: Edge[] = [];
   for (const edge of byImportance(edges).slice(0, READABLE.edges)) {
     if (fits(layoutOf([...chosen, edge]))) {
@@ -48,6 +52,12 @@ export function draw(nodes: MapNode[], edges: Edge[], all: boolean): Drawing {
     }
   }
   return measured(layoutOf(chosen), chosen);
+}
+
+/** The nodes with failed requests that are on no failing edge, such as a worker; the worst first. */
+export function failingAlone(nodes: MapNode[], edges: Edge[]): MapNode[] {
+  const ends = new Set(edges.flatMap(({ from, to, failed }) => (failed > 0 ? [from, to] : [])));
+  return nodes.filter(({ id, failed }) => failed > 0 && !ends.has(id)).sort((a, b) => b.failed - a.failed);
 }
 
 /** The failing edges; then for each edge in turn, those between services first, the busiest way to it. */

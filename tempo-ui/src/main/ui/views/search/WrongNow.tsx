@@ -1,6 +1,7 @@
 import { changesOf, type Finding } from '../../api/changes';
 import { errorGroupsOf, type ErrorGroup } from '../../api/errors';
 import { visible } from '../../api/values';
+import { withPeer } from '../../parts/Failure';
 import { count, duration, time } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { sidesOf } from '../../query/sides';
@@ -54,12 +55,14 @@ export function WrongNow({ range: { start, end }, tenant }: { range: Range; tena
 /** New and growing errors come first, then changes for the worse, then errors that were there all along. */
 function linesOf(groups: ErrorGroup[], findings: Finding[], range: Range): Line[] {
   const now = latestOf(range);
-  const current = groups.filter((group) => group.failed > 0 && group.lastUnixMs >= 1000 * now.start);
   const isNew = (group: ErrorGroup) => group.trend !== '';
+  // Refusals and errors of unknown effect are an outage too, if they are new.
+  const hit = (group: ErrorGroup) => (isNew(group) ? group.requests - group.handled : group.failed);
+  const current = groups.filter((group) => hit(group) > 0 && group.lastUnixMs >= 1000 * now.start);
   const ofError = (group: ErrorGroup): Line => ({
     label: TRENDS[group.trend],
-    since: `${count(group.failed, 'request')} since ${time(group.firstUnixMs)}`,
-    text: `${group.service} ${group.operation}: ${group.message || group.exceptionType}`,
+    since: `${count(hit(group), 'request')} since ${time(group.firstUnixMs)}`,
+    text: `${group.service} ${withPeer(group.operation, group.peer, group.message)}: ${group.message || group.exceptionType}`,
     page: { p: 'errors' },
   });
   const newErrors = current.filter(isNew);

@@ -1,5 +1,7 @@
+import { useContext } from 'preact/hooks';
+
 import { visible } from '../../api/values';
-import { hue, hueAt } from '../../parts/colour';
+import { hueAt, Palette } from '../../parts/colour';
 import { count, duration } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
@@ -11,6 +13,7 @@ const SHOWN = 300;
 
 /** The time of a trace, broken down by service or any other field. */
 export function Statistics({ open }: { open: OpenTrace }) {
+  const hue = useContext(Palette);
   const view = useView();
   const by = view.by ?? 'service';
   const { value: found, failure } = useAnswer((signal) => open.groups(by, signal), [open, by]);

@@ -6,7 +6,7 @@ import { Copy, Problem, Service } from '../../parts/Parts';
 import { linkTo, show, useView } from '../../state/url';
 import type { ModelCalls } from '../../trace/annotations';
 import { downloadTrace } from '../../trace/download';
-import { ABSENT, firstReceived, nameOf, serviceOf, type Trace } from '../../trace/model';
+import { firstReceived, nameOf, serviceOf, servicesIn } from '../../trace/model';
 import type { OpenTrace } from '../../trace/openTrace';
 import { returnToResults } from '../search/lastResults';
 
@@ -34,7 +34,7 @@ export function TraceHeading({ open, errors, handled, added, genAi, onError }: P
     order: view.order,
     limit: view.limit,
   };
-  const services = useMemo(() => servicesIn(trace), [trace]);
+  const services = useMemo(() => servicesIn(trace).length, [trace]);
   return (
     <section class="heading">
       <a class="back" href={linkTo(results)} onClick={returnToResults}>
@@ -102,17 +102,6 @@ export function TraceHeading({ open, errors, handled, added, genAi, onError }: P
       </div>
     </section>
   );
-}
-
-/** How many services have spans in a trace. */
-function servicesIn({ count, service, status, texts }: Trace): number {
-  const seen = new Uint8Array(texts.length);
-  for (let place = 0; place < count; place++) {
-    if (status[place] !== ABSENT) {
-      seen[service[place]!] = 1;
-    }
-  }
-  return seen.reduce((sum, one) => sum + one, 0);
 }
 
 function Download({ id }: { id: string }) {

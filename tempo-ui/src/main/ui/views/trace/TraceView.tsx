@@ -2,6 +2,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 
 import { ApiError } from '../../api/client';
 import { visible } from '../../api/values';
+import { Palette, paletteOf } from '../../parts/colour';
 import { count, signed } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { spansWith } from '../../query/words';
@@ -10,7 +11,7 @@ import { currentSettings } from '../../state/settings';
 import { change, currentView, linkTo, useView } from '../../state/url';
 import { receivedIn, useCompleted } from '../../trace/completing';
 import { openedFile } from '../../trace/file';
-import { ABSENT, errorsIn, firstReceived, idOf, nameOf, placeOf, serviceOf } from '../../trace/model';
+import { ABSENT, errorsIn, firstReceived, idOf, nameOf, placeOf, serviceOf, servicesIn } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned, type Folding } from '../../trace/rows';
 import { CauseBanner } from './CauseBanner';
@@ -44,8 +45,12 @@ export function TraceView() {
     },
     [id, tenant, opened],
   );
-  const read = useCompleted(first);
+  const sent = useCompleted(first);
+  // The rows do not wait for the outcomes.
+  const { value: marked } = useAnswer(async (signal) => ({ sent, open: await sent?.withOutcomes(signal) }), [sent]);
+  const read = marked && marked.sent === sent ? marked.open : sent;
   const { value: open = read } = useAnswer(async () => (clocks === 'aligned' ? read?.aligned() : read), [read, clocks]);
+  const palette = useMemo(() => paletteOf(open ? servicesIn(open.trace) : []), [open]);
   if (failure !== undefined) {
     return <Problem failure={failure} />;
   }
@@ -71,7 +76,9 @@ export function TraceView() {
       </a>
     </div>
   ) : (
-    <Loaded open={open} added={first ? receivedIn(open.trace) - receivedIn(first.trace) : 0} />
+    <Palette.Provider value={palette}>
+      <Loaded open={open} added={first ? receivedIn(open.trace) - receivedIn(first.trace) : 0} />
+    </Palette.Provider>
   );
 }
 
@@ -93,14 +100,7 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
   const window = useMemo(() => windowOf(view.zoom, trace.duration), [trace, view.zoom]);
 
   const { value: diagnosis = {}, failure: undiagnosed } = useAnswer((signal) => open.diagnosis(signal), [open]);
-  const { value: failed } = useAnswer(
-    async (signal) => ({ trace, places: await open.otherFailures(diagnosis, signal) }),
-    [open, diagnosis.outcome],
-  );
-  const errors = useMemo(
-    () => Int32Array.from(new Set([...errorsIn(trace), ...(failed?.trace === trace ? failed.places : [])])).sort(),
-    [trace, failed],
-  );
+  const errors = useMemo(() => errorsIn(trace), [trace]);
   const origin = diagnosis.cause ?? diagnosis.otherErrors?.[0];
   // The rows do not wait for the annotations, and render without them if they cannot be read.
   const { value: annotated } = useAnswer(async () => ({ trace, annotations: await open.annotations() }), [open]);

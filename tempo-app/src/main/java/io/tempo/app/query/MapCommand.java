@@ -13,6 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
+import java.util.List;
 
 /** {@code tempo query map}. */
 @Command(
@@ -40,6 +41,7 @@ final class MapCommand extends ApiCommand {
     @Override
     void show(JsonNode answer, Terminal terminal, PrintWriter out) {
         answer.path("warnings").forEach(warning -> warn(warning.asText()));
+        showFailingNodes(answer, terminal, out);
         if (answer.path("edges").isEmpty()) {
             out.println("no calls found");
             return;
@@ -70,6 +72,20 @@ final class MapCommand extends ApiCommand {
             }
         }
         table.print(terminal, out);
+    }
+
+    /** A worker or a gateway can fail without any failed call. */
+    private static void showFailingNodes(JsonNode answer, Terminal terminal, PrintWriter out) {
+        List<JsonNode> failing = answer.path("nodes").valueStream().filter(node -> node.path("failed").asLong() > 0).toList();
+        if (failing.isEmpty()) {
+            return;
+        }
+        Table table = new Table(new Table.Column("FAILING", false, 12), new Table.Column("REQUESTS", true, 0), new Table.Column("FAILED", true, 0));
+        for (JsonNode node : failing) {
+            table.add(node.path("name").asText(), node.path("requests").asText(), node.path("failed").asText());
+        }
+        table.print(terminal, out);
+        out.println();
     }
 
     private static String name(JsonNode id) {

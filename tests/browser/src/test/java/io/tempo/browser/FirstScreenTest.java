@@ -2,6 +2,8 @@ package io.tempo.browser;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.testing.Traces;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -43,7 +45,9 @@ class FirstScreenTest {
                             10);
             if (age < 40_000 && age % 1000 == 0) {
                 root.fail("disk full", null);
-            }
+                } else if (age < 40_000 && age % 1000 == 200) {
+                root.with(Traces.attribute("http.status_code", "429"));
+                }
             root.finish();
         }
         tempo.send(shop.request());
@@ -87,6 +91,12 @@ class FirstScreenTest {
                 .contains("since", "disk full");
         browser.click(".wrong-now a", "New error");
         browser.see(".error-groups", "disk full");
+    }
+
+    @Test
+    void newRefusalsAreNamedToo(Browser browser) {
+        open(browser, "Search", "");
+        assertThat(browser.see(".wrong-now a", "HTTP 429").getText()).contains("New error");
     }
 
     @Test

@@ -121,6 +121,9 @@ class RequestsTest {
         browser.see(".error-chain", "HTTP 502");
         browser.see(".row.failed", "GET /order");
         browser.checkAccessibility();
+        browser.see(".row.failed", "nil map");
+        browser.click("main a, main button", "Flame graph");
+        browser.see(".frame.failed", "GET /order");
     }
 
     @Test

@@ -71,6 +71,7 @@ class DiagnosisTest {
         JsonNode edges = client.json("/api/map?" + minutes(25, 17)).path("edges");
         assertThat(tool("get-service-map").path("edges")).isEqualTo(edges);
         assertThat(command("map"))
+                .containsPattern("FAILING +REQUESTS +FAILED")
                 .containsPattern(
                         "storefront +orders +%s +%s "
                                 .formatted(edges.at("/0/calls"), edges.at("/0/failed")));
