@@ -76,13 +76,24 @@ final class MapCommand extends ApiCommand {
 
     /** A worker or a gateway can fail without any failed call. */
     private static void showFailingNodes(JsonNode answer, Terminal terminal, PrintWriter out) {
-        List<JsonNode> failing = answer.path("nodes").valueStream().filter(node -> node.path("failed").asLong() > 0).toList();
+        List<JsonNode> failing =
+                answer.path("nodes")
+                        .valueStream()
+                        .filter(node -> node.path("failed").asLong() > 0)
+                        .toList();
         if (failing.isEmpty()) {
             return;
         }
-        Table table = new Table(new Table.Column("FAILING", false, 12), new Table.Column("REQUESTS", true, 0), new Table.Column("FAILED", true, 0));
+        Table table =
+                new Table(
+                        new Table.Column("FAILING", false, 12),
+                        new Table.Column("REQUESTS", true, 0),
+                        new Table.Column("FAILED", true, 0));
         for (JsonNode node : failing) {
-            table.add(node.path("name").asText(), node.path("requests").asText(), node.path("failed").asText());
+            table.add(
+                    node.path("name").asText(),
+                    node.path("requests").asText(),
+                    node.path("failed").asText());
         }
         table.print(terminal, out);
         out.println();

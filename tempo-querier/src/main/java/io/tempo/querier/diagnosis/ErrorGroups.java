@@ -54,7 +54,8 @@ public final class ErrorGroups {
         StratifiedSample sample = new StratifiedSample(drawUniform());
         isSampled = sample.uniform().size().sampled();
         steps = isSampled ? SpanCounts.ofErrors(source, selection, stepSeconds) : SpanCounts.NONE;
-        Optional<RareMessages> rare = isSampled ? Optional.of(drawRareErrors(sample)) : Optional.empty();
+        Optional<RareMessages> rare =
+                isSampled ? Optional.of(drawRareErrors(sample)) : Optional.empty();
         warnings.addAll(sample.warnings());
         List<ErrorGroup.Occurrence> all =
                 sample.traces().stream()

@@ -153,7 +153,8 @@ final class ErrorTimeline {
             after += requests[++last];
         }
         int end = last;
-        long seen = group.occurrences().stream().filter(one -> step(one.startMillis()) <= end).count();
+        long seen =
+                group.occurrences().stream().filter(one -> step(one.startMillis()) <= end).count();
         return seen * Math.log1p(quiet / Math.max(1, after)) >= SURPRISE;
     }
 }

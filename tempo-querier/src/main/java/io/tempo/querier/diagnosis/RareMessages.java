@@ -48,25 +48,40 @@ final class RareMessages {
         }
     }
 
-    RareMessages(TraceSource source, Selection selection, StratifiedSample sample) throws InterruptedException {
+    RareMessages(TraceSource source, Selection selection, StratifiedSample sample)
+            throws InterruptedException {
         this.sample = sample;
         Map<Message, Double> counts = new LinkedHashMap<>();
         for (Series series : count(source, selection)) {
             Stratum stratum = SpanCounts.stratum(series.labels());
             if (series.values()[0] > 0 && sample.weightOf(stratum) > 1) {
                 String text = shortened(ExamplePaths.textOf(series.labels(), FIELD));
-                counts.merge(new Message(stratum, Masks.ofMessage(text)), series.values()[0], Double::sum);
+                counts.merge(
+                        new Message(stratum, Masks.ofMessage(text)),
+                        series.values()[0],
+                        Double::sum);
             }
         }
-        counts.keySet().stream().sorted(Comparator.comparing(counts::get)).forEach(one -> consider(one, counts.get(one)));
+        counts.keySet().stream()
+                .sorted(Comparator.comparing(counts::get))
+                .forEach(one -> consider(one, counts.get(one)));
     }
 
-    private List<Series> count(TraceSource source, Selection selection) throws InterruptedException {
-        String query = SpanCounts.query(selection, SpanOutcome.ANY_ERROR, " by (" + SpanCounts.ERROR_FIELDS + ", " + FIELD + ")");
+    private List<Series> count(TraceSource source, Selection selection)
+            throws InterruptedException {
+        String query =
+                SpanCounts.query(
+                        selection,
+                        SpanOutcome.ANY_ERROR,
+                        " by (" + SpanCounts.ERROR_FIELDS + ", " + FIELD + ")");
         long start = TimeUnit.SECONDS.toNanos(selection.startSeconds());
         long length = TimeUnit.SECONDS.toNanos(selection.seconds());
         try {
-            MetricsAnswer answer = source.metrics(query, new TimeAxis(start, start + length, length), SpanCounts.MAX_SERIES);
+            MetricsAnswer answer =
+                    source.metrics(
+                            query,
+                            new TimeAxis(start, start + length, length),
+                            SpanCounts.MAX_SERIES);
             hasCountedAll = !answer.truncated() && answer.work().unreadable().isEmpty();
             return answer.series();
         } catch (SeriesLimitException | AnswerTooLargeException e) {
@@ -75,15 +90,18 @@ final class RareMessages {
     }
 
     private static String shortened(String text) {
-        return text.codePointCount(0, text.length()) <= MAX_LENGTH ? text : text.substring(0, text.offsetByCodePoints(0, MAX_LENGTH)) + "…";
+        return text.codePointCount(0, text.length()) <= MAX_LENGTH
+                ? text
+                : text.substring(0, text.offsetByCodePoints(0, MAX_LENGTH)) + "…";
     }
 
     private void consider(Message message, double count) {
         // Spans without a message can differ in their exception or code.
-        if (!message.masked.isEmpty() && count >= EXPECTED_TRACES * sample.weightOf(message.stratum)) {
+        if (!message.masked.isEmpty()
+                && count >= EXPECTED_TRACES * sample.weightOf(message.stratum)) {
             return;
         }
-        if ( spans + count <= MAX_SPANS && conditions.size() < StratifiedSample.MAX_STRATA) {
+        if (spans + count <= MAX_SPANS && conditions.size() < StratifiedSample.MAX_STRATA) {
             conditions.add(message.condition());
             spans += count;
         } else {
@@ -95,7 +113,11 @@ final class RareMessages {
     Optional<String> condition() {
         return conditions.isEmpty()
                 ? Optional.empty()
-                : Optional.of(SpanOutcome.ANY_ERROR + " && ((" + String.join(") || (", conditions) + "))");
+                : Optional.of(
+                        SpanOutcome.ANY_ERROR
+                                + " && (("
+                                + String.join(") || (", conditions)
+                                + "))");
     }
 
     /** Names the first of some groups beside which a rare error can still be missed. */
@@ -104,6 +126,9 @@ final class RareMessages {
                 .map(ErrorGroup::stratum)
                 .filter(one -> hasCountedAll ? uncertain.contains(one) : sample.weightOf(one) > 1)
                 .findFirst()
-                .map(one -> "Rare errors may be missing for operations that often fail, such as %s %s. Choose a shorter time to see all.".formatted(one.service(), one.name()));
+                .map(
+                        one ->
+                                "Rare errors may be missing for operations that often fail, such as %s %s. Choose a shorter time to see all."
+                                        .formatted(one.service(), one.name()));
     }
 }

@@ -122,12 +122,18 @@ final class StratifiedSample {
         members.values().forEach(one -> drawn.addAll(one.spans.elementSet()));
         return strata.stream()
                 .filter(one -> drawn.count(one) < traces)
-                .filter(one -> weightOf(one) > 1).toList();
+                .filter(one -> weightOf(one) > 1)
+                .toList();
     }
 
     /** How many traces of a stratum each drawn one stands for; 1 if it was read in full. */
     double weightOf(Stratum stratum) {
-        return layers.stream().filter(layer -> layer.strata.test(stratum)).findFirst().orElseThrow().sample.weight();
+        return layers.stream()
+                .filter(layer -> layer.strata.test(stratum))
+                .findFirst()
+                .orElseThrow()
+                .sample
+                .weight();
     }
 
     /**

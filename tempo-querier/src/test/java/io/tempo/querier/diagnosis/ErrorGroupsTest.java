@@ -142,7 +142,8 @@ class ErrorGroupsTest {
     @Test
     void rareMessagesOfAnOperationThatOftenFailsAreListedAndCountedExactly() throws Exception {
         source.add(1001, 9000, server("web", 5).failing("busy"));
-        for (String message : List.of("disk full", "no user 7", "no user 8", "a\n".repeat(400), "lost")) {
+        for (String message :
+                List.of("disk full", "no user 7", "no user 8", "a\n".repeat(400), "lost")) {
             source.add(1001, 1, server("web", 5).failing(message));
         }
         ErrorReport report = report();
@@ -153,7 +154,10 @@ class ErrorGroupsTest {
     @Test
     void frequentErrorsWithoutAStatusMessageAreSaidToHideRareOnes() throws Exception {
         source.add(1001, 3000, server("web", 5).with("http.status_code", "500"));
-        assertThat(report().warnings()).singleElement().asString().contains("web serve", "may be missing");
+        assertThat(report().warnings())
+                .singleElement()
+                .asString()
+                .contains("web serve", "may be missing");
     }
 
     @Test

@@ -45,9 +45,9 @@ class FirstScreenTest {
                             10);
             if (age < 40_000 && age % 1000 == 0) {
                 root.fail("disk full", null);
-                } else if (age < 40_000 && age % 1000 == 200) {
+            } else if (age < 40_000 && age % 1000 == 200) {
                 root.with(Traces.attribute("http.status_code", "429"));
-                }
+            }
             root.finish();
         }
         tempo.send(shop.request());

@@ -97,7 +97,11 @@ final class SpanTexts {
         }
         hasReadAhead = true;
         List<TableColumn> columns =
-                new ArrayList<>(List.of(StringField.SPAN_OUTCOME, StringField.SPAN_STATUS_MESSAGE, StringField.EVENT_NAME));
+                new ArrayList<>(
+                        List.of(
+                                StringField.SPAN_OUTCOME,
+                                StringField.SPAN_STATUS_MESSAGE,
+                                StringField.EVENT_NAME));
         for (AttributeScope scope : List.of(AttributeScope.SPAN, AttributeScope.EVENT)) {
             for (String key : table.attributeKeys(scope)) {
                 if (DESCRIBING_KEYS.contains(key)) {
