@@ -208,6 +208,22 @@ class IndexingTest {
     }
 
     @Test
+    void aSurveyKeepsTheIndexOfABlockThatIsNotPublishedYet() throws IOException {
+        day(3, 1);
+        UUID arriving = new UUID(7, 1);
+        UUID deleted = new UUID(7, 2);
+        world.objects.put(BlockStore.key(TENANT, arriving, BlockStore.DATA), new byte[1]);
+        for (UUID block : List.of(arriving, deleted)) {
+            world.objects.put(BlockStore.key(TENANT, block, IndexStore.BLOCK_INDEX), new byte[1]);
+        }
+
+        run(MINUTE);
+
+        assertThat(described(stored())).contains(arriving).doesNotContain(deleted);
+        assertThat(described(published())).doesNotContain(arriving);
+    }
+
+    @Test
     void anUnreadableBlockIsRetriedLaterAndHoldsUpNoOther() throws IOException {
         List<BlockMeta> blocks = day(3, 3);
         String data = BlockStore.key(TENANT, blocks.get(1).blockId(), BlockStore.DATA);

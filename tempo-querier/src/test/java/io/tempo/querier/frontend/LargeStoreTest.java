@@ -182,6 +182,30 @@ final class LargeStoreTest {
         }
     }
 
+    @Test
+    void compareSamplesAllTimesWhereTraceIdsBeginWithTheTime() throws Exception {
+        Random random = new Random(1);
+        TestSpans spans = new TestSpans();
+        for (int trace = 1; trace <= 110_000; trace++) {
+            String robot = trace <= 55_000 ? "robot-early" : "robot-late";
+            spans.begin(trace, 1, 0)
+                    .time(START + trace * 500_000L, 1)
+                    .attribute("user", trace % 2 == 0 ? robot : "u" + random.nextLong())
+                    .end();
+        }
+        IndexKit kit = new IndexKit();
+        kit.write(spans.columns());
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            MetricsAnswer answer =
+                    metrics(server, "{ } | compare({ status = error }, 3)", START, START + MINUTE);
+            assertThat(answer.warnings()).singleElement().asString().contains("sample=false");
+            assertThat(counts(answer, labels -> labels.contains("robot")).values())
+                    .hasSize(2)
+                    .allMatch(count -> Math.abs(count - 27_500) < 2_200);
+        }
+    }
+
     private static Map<String, Long> counts(MetricsAnswer answer, Predicate<String> labels) {
         return answer.series().stream()
                 .filter(series -> labels.test(series.labels().toString()))

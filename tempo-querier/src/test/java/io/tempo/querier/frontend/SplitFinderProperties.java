@@ -14,6 +14,7 @@ import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.querier.remote.MemoryPart;
 
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -95,6 +96,27 @@ final class SplitFinderProperties {
                 assertThat(cache.hits(ColumnCache.Kind.TRACE_FINGERPRINTS)).isEqualTo(reads);
             }
         }
+    }
+
+    @Example
+    void longTracesCountByTheirPartsAndNotByPairsOfParts() throws IOException {
+        TestSpans spans = new TestSpans();
+        for (int trace = 1; trace <= 500; trace++) {
+            spans.begin(trace, 1, 0).time(CutTraces.START, 1).end();
+        }
+        IndexKit kit = new IndexKit();
+        BlockStore store = new BlockStore(kit.objects, 1 << 26, 1 << 24, new ColumnCache(1 << 26));
+        List<Place> places = new ArrayList<>();
+        for (int block = 0; block < 40; block++) {
+            places.add(Place.of(store, kit.write(spans.columns())));
+        }
+
+        assertThat(SplitFinder.find(places, 40, 20_000, ReadGate.OPEN, () -> false).byPlace())
+                .extracting(TraceIds::size)
+                .containsOnly(500);
+        assertThat(SplitFinder.find(places, 40, 19_999, ReadGate.OPEN, () -> false).isCut())
+                .isTrue();
+        assertThat(find(places.subList(38, 40), 1)).extracting(TraceIds::size).containsOnly(500);
     }
 
     private static List<TraceIds> find(List<Place> places, int targets) throws IOException {

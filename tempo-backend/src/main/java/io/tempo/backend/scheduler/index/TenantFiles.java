@@ -72,7 +72,16 @@ final class TenantFiles {
         published = null; // a former lease holder may have overwritten it
         Set<UUID> existing = known.blocks().ids();
         if (known.missing().isEmpty()) {
-            delete(file -> !file.isDayFile() && !existing.containsAll(file.blocks()));
+            Set<IndexEntry> orphans = new HashSet<>();
+            for (IndexEntry file : catalog.entries()) {
+                // A new block has its index before a poll finds it.
+                if (!file.isDayFile()
+                        && !existing.containsAll(file.blocks())
+                        && !store.hasData(file)) {
+                    orphans.add(file);
+                }
+            }
+            delete(orphans::contains);
         }
         surveyDue = now.plus(SURVEY_INTERVAL);
     }

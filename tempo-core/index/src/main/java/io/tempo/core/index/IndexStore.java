@@ -283,6 +283,11 @@ public final class IndexStore {
 
     // ---- which files there are ----
 
+    /** Whether the data file beside the index of a block is stored, published or not. */
+    public boolean hasData(IndexEntry index) throws IOException {
+        return blocks.has(index.tenant(), index.blocks().getFirst(), BlockStore.DATA);
+    }
+
     /** The tenants that have a catalog or day files. */
     public List<TenantId> tenants() throws IOException {
         List<TenantId> tenants = new ArrayList<>();

@@ -44,8 +44,13 @@ public final class SplitFinder {
 
     private static final int SET_BYTES = 48;
 
-    /** A shared id is kept for its pair of places, and for each of the two. */
-    private static final int COPIES = 3;
+    /**
+     * The pairs of a long trace grow with the square of its parts. They are kept for the cache only
+     * up to so many ids for each part, or {@link #FEW_PAIRED_IDS} in all.
+     */
+    private static final int MAX_PAIRS_PER_PART = 4;
+
+    private static final int FEW_PAIRED_IDS = 250_000;
 
     private static final int CONCURRENT_READS = 32;
 
@@ -55,6 +60,8 @@ public final class SplitFinder {
     private final BooleanSupplier cancelled;
     private final List<Exception> failures = new CopyOnWriteArrayList<>();
     private long parts;
+    private long pairedIds;
+    private boolean keepsPairs = true;
 
     /**
      * The split traces.
@@ -80,8 +87,14 @@ public final class SplitFinder {
         /** In the first of {@link #ids}. */
         int position;
 
-        /** The traces that it shares with each other side; each pair is in one of the two. */
+        /** For the cache: the traces that it shares with each side of a higher rank. */
         final Map<Side, List<TraceIds>> shared = new HashMap<>();
+
+        /** Its split traces, and further sets that are not merged into them yet. */
+        TraceIds split = TraceIds.NONE;
+
+        final List<TraceIds> unmerged = new ArrayList<>();
+        long unmergedIds;
 
         SharedTraces cached = SharedTraces.UNKNOWN;
 
@@ -182,7 +195,7 @@ public final class SplitFinder {
             }
             List<Side> open = listed.stream().filter(side -> !side.ids.isEmpty()).toList();
             if (open.isEmpty()) {
-                read(failures.isEmpty() ? listed : List.of(), this::remember);
+                read(failures.isEmpty() && keepsPairs ? listed : List.of(), this::remember);
                 return;
             }
             compareRange(open);
@@ -301,14 +314,42 @@ public final class SplitFinder {
                 run -> owners.get(run).rank < other.rank,
                 (run, id) ->
                         found.computeIfAbsent(owners.get(run), _ -> new ArrayList<>()).add(id));
-        found.forEach((side, traces) -> add(side, other, TraceIds.of(traces)));
+        found.forEach(
+                (side, ids) -> {
+                    TraceIds traces = TraceIds.of(ids);
+                    add(side, other, traces);
+                    keepPair(side, other, traces);
+                });
     }
 
     private void add(Side side, Side other, TraceIds traces) {
-        if (!traces.isEmpty()) {
+        if (traces.isEmpty() || !(side.isTarget || other.isTarget)) {
+            return;
+        }
+        for (Side holder : List.of(side, other)) {
+            holder.unmerged.add(traces);
+            holder.unmergedIds += traces.size();
+            if (holder.unmergedIds >= holder.split.size()) {
+                merge(holder);
+            }
+        }
+    }
+
+    private void merge(Side side) {
+        TraceIds before = side.split;
+        side.split = before.union(TraceIds.union(side.unmerged));
+        side.unmerged.clear();
+        side.unmergedIds = 0;
+        parts += side.split.size() - before.size();
+        gate.beforeDecode(side.split.memoryBytes() - before.memoryBytes());
+    }
+
+    private void keepPair(Side side, Side other, TraceIds traces) {
+        pairedIds += traces.size();
+        keepsPairs &= pairedIds <= Math.max(FEW_PAIRED_IDS, MAX_PAIRS_PER_PART * parts);
+        if (keepsPairs) {
             side.shared.computeIfAbsent(other, _ -> new ArrayList<>()).add(traces);
-            parts += traces.size();
-            gate.beforeDecode(SET_BYTES + COPIES * traces.memoryBytes());
+            gate.beforeDecode(SET_BYTES + traces.memoryBytes());
         }
     }
 
@@ -352,21 +393,9 @@ public final class SplitFinder {
     }
 
     private Found result() {
-        Map<Side, List<TraceIds>> found = new HashMap<>();
-        sides.forEach(side -> found.put(side, new ArrayList<>()));
-        for (Side side : sides) {
-            side.shared.forEach(
-                    (other, traces) -> {
-                        if (side.isTarget || other.isTarget) {
-                            found.get(side).addAll(traces);
-                            found.get(other).addAll(traces);
-                        }
-                    });
-        }
-        List<TraceIds> byPlace =
-                sides.stream().map(side -> TraceIds.union(found.get(side))).toList();
-        boolean isCut =
-                parts > maxParts || byPlace.stream().mapToLong(TraceIds::size).sum() > maxParts;
+        sides.forEach(this::merge);
+        List<TraceIds> byPlace = sides.stream().map(side -> side.split).toList();
+        boolean isCut = parts > maxParts;
         return new Found(
                 isCut ? Collections.nCopies(sides.size(), TraceIds.NONE) : byPlace,
                 isCut,

@@ -23,12 +23,15 @@ import java.util.stream.Stream;
 
 /**
  * {@code compare} on a row group with a flat table. The fields of that table are counted exactly.
- * The others come from a run of traces for each side, weighted to the side's exact size, so a rare
+ * The others come from runs of traces for each side, weighted to the side's exact size, so a rare
  * selection is taken whole. For one thread.
  */
 public final class FlatComparison {
 
     private static final long SECOND_NANOS = 1_000_000_000L;
+
+    /** The least length of a run of neighbouring traces, which lie on few pages. */
+    private static final int RUN_TRACES = 64;
 
     private final MetricsPlan plan;
     private final MetricsUnit unit;
@@ -131,16 +134,24 @@ public final class FlatComparison {
                                 }));
     }
 
-    /** Takes neighbours, which lie on few pages. Returns the factor for their weights. */
+    /**
+     * Takes evenly spaced runs, since some trace ids begin with the time. Returns the factor for
+     * their weights.
+     */
     private static double draw(double[] ofTraces, int first, int size, BitSet drawn) {
+        int[] candidates =
+                IntStream.range(0, ofTraces.length)
+                        .map(i -> (first + i) % ofTraces.length)
+                        .filter(trace -> ofTraces[trace] > 0)
+                        .toArray();
+        long runs = Math.max(1, size / RUN_TRACES);
         double all = 0;
         double taken = 0;
-        for (int i = 0, left = size; i < ofTraces.length; i++) {
-            int trace = (first + i) % ofTraces.length;
-            all += ofTraces[trace];
-            if (ofTraces[trace] > 0 && left-- > 0) {
-                drawn.set(trace);
-                taken = all;
+        for (int i = 0; i < candidates.length; i++) {
+            all += ofTraces[candidates[i]];
+            if ((i * runs) % candidates.length < size) {
+                drawn.set(candidates[i]);
+                taken += ofTraces[candidates[i]];
             }
         }
         return taken == 0 ? 1 : all / taken;
