@@ -11,8 +11,11 @@ import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * Runs a search in {@link TraceOrder#RANDOM} order on only as much data as it needs: on a {@link
@@ -40,6 +43,12 @@ final class SampleRun {
 
     /** Each block gives at least about so many traces at once: that saves rounds. */
     private static final double PAGE_TRACES = 32;
+
+    /** A small sample reads about so many row groups of large blocks, and one of each at least. */
+    private static final int ROW_GROUPS = 12;
+
+    /** A block of this size is large. */
+    private static final long LARGE_BYTES = 128 << 20;
 
     private final QuerySession session;
     private final SearchTask task;
@@ -75,7 +84,7 @@ final class SampleRun {
             SampleRange range =
                     new SampleRange(share, Math.min(extent.maxShare(), next > 0.5 ? 1 : next));
             List<PlannedJob> jobs = new ArrayList<>(split.joins(_ -> range));
-            scans.forEach(scan -> jobs.add(scan.with(scan.job().subset().within(range))));
+            jobs.addAll(within(range, scans));
             session.run(
                     jobs,
                     new SearchMerger(task, top, session.sources()),
@@ -85,6 +94,42 @@ final class SampleRun {
             next = Math.min(share * MAX_GROWTH, shareFor(top.size() / share));
         }
         return SampleAnswer.of(top.results(), share, session.work().unreadable());
+    }
+
+    /**
+     * The scans for a range of lots. Each row group costs some twenty reads however few traces it
+     * gives, so those of a large block take turns. The first turn goes to other row groups in each
+     * block, so that together they cover all ids.
+     */
+    private static List<PlannedJob> within(SampleRange range, List<PlannedJob> scans) {
+        List<BlockMeta> large =
+                scans.stream()
+                        .flatMap(scan -> blockOf(scan).stream())
+                        .filter(block -> block.size() >= LARGE_BYTES)
+                        .toList();
+        Map<UUID, Integer> offsets = new HashMap<>();
+        large.forEach(
+                block ->
+                        offsets.putIfAbsent(
+                                block.blockId(),
+                                (large.getFirst().blockId().hashCode() >>> 8) + offsets.size()));
+        List<PlannedJob> jobs = new ArrayList<>();
+        for (PlannedJob scan : scans) {
+            Optional<BlockMeta> block =
+                    blockOf(scan).filter(meta -> offsets.containsKey(meta.blockId()));
+            int turns =
+                    Math.max(
+                            1,
+                            Math.min(
+                                    large.size() / ROW_GROUPS,
+                                    block.map(BlockMeta::totalRecords).orElse(1)));
+            int turn =
+                    (scan.rowGroup() + block.map(meta -> offsets.get(meta.blockId())).orElse(0))
+                            % turns;
+            range.ofTurn(turn, turns)
+                    .ifPresent(own -> jobs.add(scan.with(scan.job().subset().within(own))));
+        }
+        return jobs;
     }
 
     /** The share that is enough if so many traces match in all of the data. */

@@ -9,6 +9,7 @@ import io.tempo.core.model.TraceIds;
 import java.math.RoundingMode;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Optional;
 
 /**
  * A random share of the traces: those whose lot, a number from 0 to 1, is in a range.
@@ -39,6 +40,18 @@ public record SampleRange(double from, double to) {
 
     public boolean isAll() {
         return equals(ALL);
+    }
+
+    /**
+     * The same sample for one of so many row groups that take turns: each has an equal stretch of
+     * the lots. Empty if that row group has none of this range.
+     */
+    public Optional<SampleRange> ofTurn(int turn, int turns) {
+        return Optional.of(
+                        new SampleRange(
+                                Math.clamp(from * turns - turn, 0, 1),
+                                Math.clamp(to * turns - turn, 0, 1)))
+                .filter(own -> own.from < own.to);
     }
 
     /** A lot that depends neither on the order of ids nor on the random order of searches. */
