@@ -44,7 +44,7 @@ import java.util.stream.IntStream;
 final class ScanPlanner {
 
     /** Traces are few if they are at most one in so many. */
-    private static final int FEW = 8;
+    private static final int FEW = 24;
 
     /** A filter is tried if it is expected to pass at most so many spans for each trace. */
     private static final double MAX_PROBED_ROWS = 2;

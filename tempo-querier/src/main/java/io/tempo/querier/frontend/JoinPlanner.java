@@ -26,7 +26,8 @@ import java.util.TreeMap;
  * on every page of a search.
  */
 final class JoinPlanner {
-    private static final int TRACES_PER_JOB = 16_384;
+    /** Few enough that the split traces of some minutes keep several processors busy. */
+    private static final int TRACES_PER_JOB = 2_048;
 
     /**
      * Each job costs requests to all its places, so many small blocks are divided by time first.
