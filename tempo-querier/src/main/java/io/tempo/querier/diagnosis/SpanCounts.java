@@ -91,7 +91,10 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
         long step = TimeUnit.SECONDS.toNanos(Math.min(stepSeconds, selection.seconds()));
         TimeAxis axis =
                 new TimeAxis(
-                        start, start + step * Math.ceilDiv(selection.seconds(), stepSeconds), step);
+                        start,
+                        start + step * Math.ceilDiv(selection.seconds(), stepSeconds),
+                        step,
+                        true);
         MetricsAnswer answer;
         try {
             answer = source.metrics(query, axis, MAX_SERIES);

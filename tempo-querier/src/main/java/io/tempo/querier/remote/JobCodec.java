@@ -150,6 +150,7 @@ final class JobCodec {
                 .setStartNanos(request.axis().startNanos())
                 .setEndNanos(request.axis().endNanos())
                 .setStepNanos(request.axis().stepNanos())
+                .setStepsFromStart(request.axis().stepsFromStart())
                 .setInstant(request.instant())
                 .setMaxExemplars(request.maxExemplars())
                 .setMaxBytes(request.maxBytes())
@@ -274,7 +275,8 @@ final class JobCodec {
                         new TimeAxis(
                                 message.getStartNanos(),
                                 message.getEndNanos(),
-                                message.getStepNanos()),
+                                message.getStepNanos(),
+                                message.getStepsFromStart()),
                         message.getInstant(),
                         message.getMaxExemplars(),
                         message.getMaxBytes(),

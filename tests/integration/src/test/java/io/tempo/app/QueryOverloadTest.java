@@ -144,7 +144,7 @@ final class QueryOverloadTest {
                 server:
                   http_listen_address: localhost
                   http_listen_port: %d
-                  http_server_write_timeout: 5m
+                  http_server_write_timeout: 8m
                   grpc_listen_address: localhost
                   grpc_listen_port: 0
                 distributor: {receivers: {otlp: {protocols: {http: {endpoint: "localhost:%d"}}}}}

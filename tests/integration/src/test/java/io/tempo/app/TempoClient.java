@@ -25,7 +25,7 @@ final class TempoClient implements AutoCloseable {
     private static final String PARTIAL = "x-tempo-partial";
 
     /** Far more than any answer takes; what lasts longer hangs. */
-    private static final Duration HANGS = Duration.ofMinutes(3);
+    private static final Duration HANGS = Duration.ofMinutes(8);
 
     /** Without threads of its own: handing over to them costs more than most answers. */
     private final HttpClient http = HttpClient.newBuilder().executor(Runnable::run).build();

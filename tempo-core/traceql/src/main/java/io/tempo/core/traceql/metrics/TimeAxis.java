@@ -4,14 +4,20 @@ import java.math.BigInteger;
 
 /**
  * The time that a metrics query covers, cut into intervals. Their edges are multiples of the step
- * since the epoch, so the first and the last may be shorter than a step; only an axis that is
- * exactly one step long is never cut. A span on an edge belongs to the interval that ends there.
+ * since the epoch, so the first and the last may be shorter than a step; unless the steps count from the
+ * start, as on an axis that is exactly one step long. A span on an edge belongs to the interval that ends there.
  *
  * @param startNanos unix nanoseconds, not included
  * @param endNanos unix nanoseconds, included
  * @param stepNanos length of an interval, positive
+ * @param stepsFromStart whether the first interval is a whole step
  */
-public record TimeAxis(long startNanos, long endNanos, long stepNanos) {
+public record TimeAxis(long startNanos, long endNanos, long stepNanos, boolean stepsFromStart) {
+
+    /** An axis whose edges are multiples of the step. */
+    public TimeAxis(long startNanos, long endNanos, long stepNanos) {
+        this(startNanos, endNanos, stepNanos, false);
+    }
 
     private static final long SECOND = 1_000_000_000L;
     private static final long MINUTE = 60 * SECOND;
@@ -107,7 +113,7 @@ public record TimeAxis(long startNanos, long endNanos, long stepNanos) {
 
     /** Where the first interval would begin if it were a whole step; unix nanoseconds. */
     public long originNanos() {
-        return endNanos - startNanos == stepNanos
+        return stepsFromStart || endNanos - startNanos == stepNanos
                 ? startNanos
                 : startNanos - startNanos % stepNanos;
     }
