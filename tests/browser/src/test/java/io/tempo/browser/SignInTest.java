@@ -51,7 +51,7 @@ class SignInTest {
      * refusal would open the dialog in the middle of the text.
      */
     private static void searchForNothing(Browser browser) {
-        browser.click(".builder select option[value=ok]", "");
+        browser.click(".builder select option[value*=cancelled]", "");
     }
 
     /** Spans so old that a page does not poll for more of their trace. */
