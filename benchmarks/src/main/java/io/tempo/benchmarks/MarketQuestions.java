@@ -78,7 +78,7 @@ final class MarketQuestions {
                 sums(
                         "time of a service by version",
                         "{ resource.service.name = \"pricing\" } | sum_over_time(duration) by"
-                            + " (resource.service.version)",
+                                + " (resource.service.version)",
                         Sum.PRICING_SECONDS_BY_VERSION),
                 series(
                         "p90 of one merchant",
@@ -91,12 +91,12 @@ final class MarketQuestions {
                 sums(
                         "slow calls by statement",
                         "{ span.db.system = \"mysql\" && duration > 30ms } | count_over_time() by"
-                            + " (span.db.statement)",
+                                + " (span.db.statement)",
                         Sum.SLOW_QUERIES_BY_STATEMENT),
                 sums(
                         "sum of a rare float by zone",
                         "{ } | sum_over_time(span.cart.total) by"
-                            + " (resource.cloud.availability_zone)",
+                                + " (resource.cloud.availability_zone)",
                         Sum.CART_TOTAL_BY_ZONE),
                 sums(
                         "rate() of a service's callees",

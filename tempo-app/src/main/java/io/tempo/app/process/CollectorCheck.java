@@ -17,12 +17,12 @@ final class CollectorCheck {
         if (isOn("UseShenandoahGC")) {
             LOG.warn(
                     "with -XX:+UseShenandoahGC, large queries can exhaust the heap before they are"
-                        + " paused; use the Parallel, Serial, G1 or Z collector");
+                            + " paused; use the Parallel, Serial, G1 or Z collector");
         }
         if (isOn("DisableExplicitGC")) {
             LOG.warn(
                     "with -XX:+DisableExplicitGC, queries can stay paused after the heap was nearly"
-                        + " full; remove this option");
+                            + " full; remove this option");
         }
     }
 

@@ -128,7 +128,7 @@ final class MapApi {
             if (sampled) {
                 warnings.add(
                         "These traces were sampled. The figures estimate all calls by the threshold"
-                            + " in the trace state");
+                                + " in the trace state");
             }
         }
 

@@ -61,7 +61,7 @@ final class CallEdges {
         if (leftOut > 0) {
             warnings.accept(
                     "Successful calls that are left out because no span says yet which service"
-                        + " answered: "
+                            + " answered: "
                             + leftOut);
         }
         return edges.entrySet().stream().map(edge -> edge(edge.getKey(), edge.getValue())).toList();

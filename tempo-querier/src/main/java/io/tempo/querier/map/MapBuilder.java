@@ -34,7 +34,7 @@ public final class MapBuilder {
         if (!traces.canBeCounted()) {
             warnings.add(
                     "The query has several stages, so the map has only its spans, not their whole"
-                        + " traces");
+                            + " traces");
         }
     }
 

@@ -178,7 +178,7 @@ class RollupProperties {
                                                             " && " + CALLER + " = \"b\"",
                                                             " && span:callOutcome = \"failed\"",
                                                             " && span:callTarget =~"
-                                                                + " \"database:.*\""))
+                                                                    + " \"database:.*\""))
                                     + function(
                                             random,
                                             "duration",

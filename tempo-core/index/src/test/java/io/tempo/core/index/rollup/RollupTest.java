@@ -87,7 +87,7 @@ class RollupTest {
                         "{ span:callTarget != \"\" }"
                                 + " | count_over_time() by (parent.resource.service.name, status)",
                         "{ span:callTarget != \"\" } | quantile_over_time(duration, .95) by"
-                            + " (span:callTarget, span:callOutcome)")) {
+                                + " (span:callTarget, span:callOutcome)")) {
             assertThat(blocks.compare(file, query, axis)).as(query).isOne();
         }
     }
