@@ -81,6 +81,16 @@ final class JdkSetupTest {
     }
 
     @Test
+    void bothCommandsFollowSymbolicLinks() throws Exception {
+        jdk("jvm/25", 25);
+        run(0, "mkdir 'my links' && ln -s ../tempo ../build 'my links'");
+        run(0, "mkdir far && ln -s '../my links' far/linked && ln -s \"$PWD\"/far/linked/* bin");
+        assertThat(run(0, "tempo demo"))
+                .contains("-jar " + folder.toRealPath().resolve("tempo-app/target/tempo.jar"));
+        assertThat(run(0, "build verify")).contains("mvn verify");
+    }
+
+    @Test
     void java17IsNotEnough() throws Exception {
         environment.put("JAVA_HOME", jdk("jvm/17", 17));
         assertThat(run(0, "./build verify")).containsPattern("mvn verify on .*/.jdks/temurin-25");
