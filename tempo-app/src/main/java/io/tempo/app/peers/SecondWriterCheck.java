@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.peers.Peer;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.ProcessLocks;
 import io.tempo.core.storage.lease.SharedState;
 import io.tempo.core.tasks.PeriodicTask;
 
@@ -74,14 +75,27 @@ public final class SecondWriterCheck implements AutoCloseable {
                             + " their spans. Set peers.enabled: true here too; until then answers"
                             + " lack their recent spans");
         }
-        return holder(store, self)
-                .filter(now -> now.renewals().isEmpty() || !now.equals(before.orElse(now)))
-                .map(SharedState.Holder::name)
-                .filter(holder -> !holder.equals(self))
-                .map(
-                        holder ->
-                                "another process (%s) writes to the same store, and each answers without the other's recent spans. Set peers.enabled: true on all instances to make them act as one server"
-                                        .formatted(holder));
+        Optional<String> other =
+                holder(store, self)
+                        .filter(now -> now.renewals().isEmpty() || !now.equals(before.orElse(now)))
+                        .map(SharedState.Holder::name)
+                        .filter(holder -> !holder.equals(self));
+        if (other.isEmpty() || isLockFree(store)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "another process (%s) writes to the same store, and each answers without the other's recent spans. Set peers.enabled: true on all instances to make them act as one server"
+                        .formatted(other.get()));
+    }
+
+    /** A folder names a killed holder until this process has replayed its log and takes over. */
+    private static boolean isLockFree(ObjectStore store) throws IOException {
+        if (store.locks().isEmpty()) {
+            return false;
+        }
+        Optional<ProcessLocks.Held> lock = store.locks().get().tryLock(BackendScheduler.STATE);
+        lock.ifPresent(ProcessLocks.Held::close);
+        return lock.isPresent();
     }
 
     @Override

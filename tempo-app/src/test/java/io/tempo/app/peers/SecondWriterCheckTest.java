@@ -3,13 +3,16 @@ package io.tempo.app.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.backend.scheduler.BackendScheduler;
+import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.SharedState;
 import io.tempo.core.testing.MemoryObjectStore;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Optional;
 import java.util.UUID;
@@ -34,6 +37,23 @@ class SecondWriterCheckTest {
                     .contains("(first)", "peers.enabled");
         }
         assertThat(SecondWriterCheck.warning(store, "second", seen)).isEmpty();
+    }
+
+    @Test
+    void inAFolderOnlyAHolderWithTheLockCounts(@TempDir Path folder) throws IOException {
+        LocalObjectStore local = new LocalObjectStore(folder);
+        SharedState state =
+                new SharedState(local, BackendScheduler.STATE, "first", Clock.systemUTC());
+        byte[] whileHeld;
+        try (Lease _ = state.tryAcquire().orElseThrow()) {
+            assertThat(SecondWriterCheck.warning(local, "second", seen)).isPresent();
+            whileHeld = local.get(BackendScheduler.STATE);
+        }
+        // What a killed process leaves: its name, but no lock.
+        local.put(BackendScheduler.STATE, whileHeld);
+
+        assertThat(SecondWriterCheck.warning(local, "second", seen)).isEmpty();
+        state.tryAcquire().orElseThrow().close();
     }
 
     @Test
