@@ -38,7 +38,7 @@ jobs:
       - name: Tests that need Docker
         run: >
           ./mvnw -B package -pl tests/servers/kafka,tests/servers/s3proxy,tests/integration -am -Ddocker=required
-          -Dtest='Minio*Test,Container*Test' -Dsurefire.failIfNoSpecifiedTests=false
+          -Dtest='Minio*Test,Container*Test'
       - name: Image
         run: |
           docker build -f docker/Dockerfile --build-arg REVISION="${GITHUB_SHA::8}" -t tempo .

@@ -64,7 +64,7 @@ export function rootAddress(path: string): string {
   return (document.documentElement.dataset.root ?? '../') + path;
 }
 
-export function tenantHeaders(): Record<string, string> {
+function tenantHeaders(): Record<string, string> {
   const tenant = currentView().tenant;
   return tenant ? { 'X-Scope-OrgID': tenant } : {};
 }

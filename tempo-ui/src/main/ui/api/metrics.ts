@@ -47,7 +47,7 @@ interface MetricsRequest {
 }
 
 /** The response to a query, with the reason if it is partial. */
-export function askMetrics(parameters: MetricsRequest, signal?: AbortSignal): Promise<MetricsAnswer> {
+function askMetrics(parameters: MetricsRequest, signal?: AbortSignal): Promise<MetricsAnswer> {
   return signal && parameters.end - parameters.start > LONG_SECONDS
     ? streamMetrics(parameters, signal)
     : fetchMetrics(parameters, signal);

@@ -21,7 +21,7 @@ export function fieldNames(query: string, range: Range): Promise<string[]> {
 }
 
 /** Like {@link fieldNames}, but without the cache, and a failure is thrown. */
-export async function askFieldNames(query: string, range: Range): Promise<string[]> {
+async function askFieldNames(query: string, range: Range): Promise<string[]> {
   const { scopes } = await askJson<TagNames>('api/v2/search/tags', { q: query, ...range });
   return (scopes ?? []).flatMap(({ name, tags }) =>
     (tags ?? []).map((tag) => (SCOPES.includes(name) ? fieldName(name, tag) : tag)),

@@ -13,7 +13,7 @@ export interface Selection {
 }
 
 /** The duration bounds as conditions. */
-export function durationConditions(field: string, { over, upTo }: Selection): Condition[] {
+function durationConditions(field: string, { over, upTo }: Selection): Condition[] {
   return [
     ...(over === undefined ? [] : [{ field, operator: '>', value: durationLiteral(over, Math.floor) }]),
     ...(upTo === undefined ? [] : [{ field, operator: '<=', value: durationLiteral(upTo, Math.ceil) }]),
