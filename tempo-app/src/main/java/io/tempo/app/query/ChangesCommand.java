@@ -5,13 +5,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tempo.app.client.ApiRequest;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeExpression;
-import io.tempo.app.terminal.TimeOptions;
 import io.tempo.app.terminal.TimeRange;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -25,15 +22,7 @@ import java.time.Instant;
             "Says which operations got slower, fail more, or are called more or less often.",
             "The baseline is the time just before --start; with --baseline, the same time range."
         })
-final class ChangesCommand extends ApiCommand {
-
-    @Parameters(
-            paramLabel = "QUERY",
-            arity = "0..1",
-            description = "only the traces that this TraceQL query finds")
-    private String query;
-
-    @Mixin private TimeOptions times;
+final class ChangesCommand extends SelectionCommand {
 
     @Option(
             names = "--baseline",
@@ -62,9 +51,7 @@ final class ChangesCommand extends ApiCommand {
     ApiRequest request() {
         TimeRange range = times.range();
         ApiRequest request =
-                new ApiRequest("api", "changes")
-                        .with("q", meant(query, range).query())
-                        .with(range)
+                selecting(range, "api", "changes")
                         .with("baselineQ", meant(baseline, range).query());
         if (baselineStart == null) {
             if (baselineEnd != null) {

@@ -7,13 +7,10 @@ import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Table;
 import io.tempo.app.terminal.Terminal;
-import io.tempo.app.terminal.TimeOptions;
 import io.tempo.app.terminal.Times;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
 
@@ -23,15 +20,7 @@ import java.io.PrintWriter;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Groups errors by where and how they began, and says who is hit.")
-final class ErrorsCommand extends ApiCommand {
-
-    @Parameters(
-            paramLabel = "QUERY",
-            arity = "0..1",
-            description = "only the traces that this TraceQL query finds")
-    private String query;
-
-    @Mixin private TimeOptions times;
+final class ErrorsCommand extends SelectionCommand {
 
     @Option(names = "--group", paramLabel = "ID", description = "show who is hit by this group")
     private String group;
@@ -41,11 +30,9 @@ final class ErrorsCommand extends ApiCommand {
         if (group != null && !group.matches("[0-9a-f]{16}")) {
             throw wrong("--group takes the 16 hex digits of a group: got " + Cells.clean(group));
         }
-        return (group == null
-                        ? new ApiRequest("api", "errors")
-                        : new ApiRequest("api", "errors", group))
-                .with("q", meant(query, times.range()).query())
-                .with(times.range());
+        return group == null
+                ? selecting(times.range(), "api", "errors")
+                : selecting(times.range(), "api", "errors", group);
     }
 
     @Override

@@ -6,11 +6,8 @@ import io.tempo.app.client.ApiRequest;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Table;
 import io.tempo.app.terminal.Terminal;
-import io.tempo.app.terminal.TimeOptions;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
 import java.util.List;
@@ -21,21 +18,11 @@ import java.util.List;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Lists what each service calls, the failing connections first.")
-final class MapCommand extends ApiCommand {
-
-    @Parameters(
-            paramLabel = "QUERY",
-            arity = "0..1",
-            description = "only the traces that this TraceQL query finds")
-    private String query;
-
-    @Mixin private TimeOptions times;
+final class MapCommand extends SelectionCommand {
 
     @Override
     ApiRequest request() {
-        return new ApiRequest("api", "map")
-                .with("q", meant(query, times.range()).query())
-                .with(times.range());
+        return selecting(times.range(), "api", "map");
     }
 
     @Override

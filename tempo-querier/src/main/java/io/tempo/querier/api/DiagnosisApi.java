@@ -83,13 +83,13 @@ final class DiagnosisApi {
                 parameters.bool("attributes", true));
     }
 
-    private static HttpResponse response(Record answer) {
+    static HttpResponse response(Record answer) {
         return ResponseFormat.JSON.response(
                 HttpData.ofUtf8(JsonTrees.of(answer).toString()), List.of());
     }
 
     private FrontendTraces source(Caller caller) {
-        return new FrontendTraces(api.frontend(), api.config(), caller, api.clock().instant());
+        return new FrontendTraces(api, caller);
     }
 
     /** Query and time range are read and limited as those of a search. */

@@ -3,6 +3,7 @@ package io.tempo.querier.api;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.Selection;
@@ -22,10 +23,20 @@ import io.tempo.querier.job.SpanFilter;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 
-/** The frontend's searches and trace lookups for one request of the {@link DiagnosisApi}. */
+/**
+ * The frontend's queries for one request of the {@link DiagnosisApi} or the {@link MapApi}.
+ *
+ * @param maxAnswerBytes of each search or metrics query
+ */
 record FrontendTraces(
-        QueryFrontend frontend, QueryFrontendConfig config, Caller caller, Instant now)
+        QueryFrontend frontend,
+        QueryFrontendConfig config,
+        Caller caller,
+        Instant now,
+        long maxAnswerBytes)
         implements TraceSource {
 
     /** A request holds the answers of all its searches until it ends. */
@@ -33,20 +44,39 @@ record FrontendTraces(
 
     private static final long MAX_EXAMPLE_BYTES = 4 << 20;
 
+    FrontendTraces(ApiContext api, Caller caller) {
+        this(
+                api.frontend(),
+                api.config(),
+                caller,
+                api.clock().instant(),
+                api.frontend().maxAnswerBytes() / SEARCHES_PER_REQUEST);
+    }
+
+    /** For a request that holds only one answer at a time. */
+    FrontendTraces withWholeBudget() {
+        return new FrontendTraces(frontend, config, caller, now, frontend.maxAnswerBytes());
+    }
+
+    /** The newest traces of a search, with the time range and time-out of a metrics query. */
+    List<TraceMatch> newest(Search search) throws InterruptedException {
+        Selection selection = search.selection();
+        QueryContext context =
+                context(QueryContext.Operation.SEARCH, selection.query(), config.apiTimeout());
+        SearchTask task = task(search, TimeUnit.SECONDS.toNanos(selection.endSeconds()));
+        return frontend.search(context, task, PartialAnswers.unwanted()).traces();
+    }
+
     @Override
     public SampleAnswer sample(Search search, SampleExtent extent) throws InterruptedException {
-        return frontend.sample(context(search), task(search), extent);
+        return frontend.sample(
+                context(search), task(search, window(search.selection()).endNanos()), extent);
     }
 
     @Override
     public MetricsAnswer metrics(String query, TimeAxis axis, int maxSeries)
             throws InterruptedException {
-        MetricsRequest request =
-                new MetricsRequest(
-                        axis,
-                        axis.intervals() == 1,
-                        0,
-                        frontend.maxAnswerBytes() / SEARCHES_PER_REQUEST);
+        MetricsRequest request = new MetricsRequest(axis, axis.intervals() == 1, 0, maxAnswerBytes);
         return frontend.metrics(
                 context(QueryContext.Operation.METRICS, query, config.apiTimeout()),
                 new SeriesTask(query, request),
@@ -71,16 +101,15 @@ record FrontendTraces(
         return frontend.findTrace(context, query, SpanFilter.ALL).trace();
     }
 
-    private SearchTask task(Search search) {
-        TimeWindow window = window(search.selection());
+    private SearchTask task(Search search, long endNanos) {
         return new SearchTask(
                 new SearchTask.Question.TraceQlQuery(search.selection().query()),
                 new SearchTask.Limits(
-                        window.startNanos(),
-                        window.endNanos(),
+                        window(search.selection()).startNanos(),
+                        endNanos,
                         search.traces(),
                         search.spans(),
-                        frontend.maxAnswerBytes() / SEARCHES_PER_REQUEST));
+                        maxAnswerBytes));
     }
 
     private static TimeWindow window(Selection range) {

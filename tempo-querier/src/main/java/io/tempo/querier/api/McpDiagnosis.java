@@ -18,6 +18,10 @@ final class McpDiagnosis {
     /** Enough to show when errors began and ended. */
     private static final int STEPS = 12;
 
+    static final Tool.Argument QUERY =
+            Tool.Argument.optional(
+                    "query", "only the traces that this TraceQL query finds; all if left out");
+
     private final DiagnosisApi api;
     private final Clock clock;
 
@@ -27,9 +31,7 @@ final class McpDiagnosis {
     }
 
     List<Tool<Caller>> tools() {
-        Tool.Argument query =
-                Tool.Argument.optional(
-                        "query", "only the traces that this TraceQL query finds; all if left out");
+
         return List.of(
                 new Tool<>(
                         "get-errors",
@@ -38,7 +40,7 @@ final class McpDiagnosis {
                             + " New and growing errors come first. With group_id it says who is hit"
                             + " by one group: tenants, users, versions and pods.",
                         McpRange.arguments(
-                                query,
+                                QUERY,
                                 Tool.Argument.optional(
                                         "group_id",
                                         "the id of a group; give the query and times that listed"
@@ -55,7 +57,7 @@ final class McpDiagnosis {
                             + " range with the time before, one version with another, or slow or"
                             + " failed traces with the rest.",
                         McpRange.arguments(
-                                query,
+                                QUERY,
                                 Tool.Argument.optional(
                                         "baseline_query",
                                         "the traces to compare with, in the same time range unless"
@@ -77,7 +79,7 @@ final class McpDiagnosis {
 
     private Tool.Content errors(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        QueryParamsBuilder selection = selection(arguments);
+        QueryParamsBuilder selection = selection(arguments, clock);
         long seconds = selection.getLong("end", 0) - selection.getLong("start", 0);
         Parameters parameters =
                 new Parameters(
@@ -97,7 +99,8 @@ final class McpDiagnosis {
     private Tool.Content changes(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
         QueryParamsBuilder parameters =
-                selection(arguments).add("baselineQ", arguments.getOrDefault("baseline_query", ""));
+                selection(arguments, clock)
+                        .add("baselineQ", arguments.getOrDefault("baseline_query", ""));
         if (arguments.containsKey("baseline_start")) {
             Instant start = Instant.ofEpochSecond(parameters.getLong("start", 0));
             Instant from =
@@ -116,7 +119,9 @@ final class McpDiagnosis {
         return Tool.Content.json("changes", answer, "Narrow the query to one root operation.");
     }
 
-    private QueryParamsBuilder selection(Map<String, String> arguments) throws ApiException {
+    /** The {@link #QUERY} and the time range of a tool as parameters of the HTTP API. */
+    static QueryParamsBuilder selection(Map<String, String> arguments, Clock clock)
+            throws ApiException {
         McpRange range = McpRange.of(arguments, clock.instant());
         return QueryParams.builder()
                 .add("q", arguments.getOrDefault("query", ""))

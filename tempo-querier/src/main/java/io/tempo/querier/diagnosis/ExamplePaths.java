@@ -9,6 +9,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.SpanParents;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
@@ -73,20 +74,11 @@ final class ExamplePaths {
                         .toList()
                         .lastIndexOf(ByteString.copyFrom(HexFormat.of().parseHex(spanId)));
         for (; span >= 0; span = tree.presentParent(span)) {
-            String service = textOf(resources.get(span), TraceTable.SERVICE_NAME);
+            String service = KeyValues.text(resources.get(span), TraceTable.SERVICE_NAME);
             operations.add(Masks.operation(service, Masks.ofName(spans.get(span).getName())));
             addFields(Scope.SPAN, spans.get(span).getAttributesList());
             addFields(Scope.RESOURCE, resources.get(span));
         }
-    }
-
-    /** The value of an attribute if it is a text, else "". */
-    static String textOf(List<KeyValue> attributes, String key) {
-        return attributes.stream()
-                .filter(attribute -> attribute.getKey().equals(key))
-                .map(attribute -> attribute.getValue().getStringValue())
-                .findFirst()
-                .orElse("");
     }
 
     private void addFields(Scope scope, List<KeyValue> attributes) {

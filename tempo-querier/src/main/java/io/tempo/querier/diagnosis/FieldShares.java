@@ -5,6 +5,7 @@ import com.google.common.base.Ascii;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.search.SpanMatch;
 import io.tempo.core.search.SpanSetMatch;
 
@@ -97,7 +98,7 @@ final class FieldShares {
         Set<Map.Entry<Place, AnyValue>> seen = new HashSet<>();
         for (SpanSetMatch set : request.trace().spanSets()) {
             for (SpanMatch span : set.spans()) {
-                String service = ExamplePaths.textOf(span.attributes(), TraceTable.SERVICE_NAME);
+                String service = KeyValues.text(span.attributes(), TraceTable.SERVICE_NAME);
                 for (KeyValue attribute : span.attributes()) {
                     Place place = new Place(service, attribute.getKey());
                     AnyValue value = attribute.getValue();

@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
@@ -55,7 +56,7 @@ final class RareMessages {
         for (Series series : count(source, selection)) {
             Stratum stratum = SpanCounts.stratum(series.labels());
             if (series.values()[0] > 0 && sample.weightOf(stratum) > 1) {
-                String text = shortened(ExamplePaths.textOf(series.labels(), FIELD));
+                String text = shortened(KeyValues.text(series.labels(), FIELD));
                 counts.merge(
                         new Message(stratum, Masks.ofMessage(text)),
                         series.values()[0],

@@ -4,6 +4,7 @@ import com.google.common.collect.Iterables;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
@@ -123,14 +124,14 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
     }
 
     static Stratum stratum(List<KeyValue> labels) {
-        String outcome = ExamplePaths.textOf(labels, OUTCOME);
+        String outcome = KeyValues.text(labels, OUTCOME);
         Stratum.Spans errors =
                 outcome.equals(SpanOutcome.REFUSED.word())
                         ? Stratum.Spans.REFUSED
                         : Stratum.Spans.FAILED;
         return new Stratum(
-                ExamplePaths.textOf(labels, "resource.service.name"),
-                Masks.ofName(ExamplePaths.textOf(labels, "name")),
+                KeyValues.text(labels, "resource.service.name"),
+                Masks.ofName(KeyValues.text(labels, "name")),
                 outcome.isEmpty() ? Stratum.Spans.ALL : errors);
     }
 

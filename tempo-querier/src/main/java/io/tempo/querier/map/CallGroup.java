@@ -8,6 +8,7 @@ import static io.tempo.querier.map.Labels.TARGET;
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.calls.Calls;
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Distribution;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.Selection;
@@ -36,12 +37,12 @@ record CallGroup(
                         .formatted(CALLER, SERVICE, TARGET, OUTCOME);
         List<CallGroup> groups = new ArrayList<>();
         for (Series series : source.measure(TraceSpans.where(traces, Calls.CONDITION, measure))) {
-            String above = Labels.text(series.labels(), CALLER);
-            String service = Labels.text(series.labels(), SERVICE);
-            CallTarget target = CallTarget.parse(Labels.text(series.labels(), TARGET));
+            String above = KeyValues.text(series.labels(), CALLER);
+            String service = KeyValues.text(series.labels(), SERVICE);
+            CallTarget target = CallTarget.parse(KeyValues.text(series.labels(), TARGET));
             SpanOutcome outcome =
                     SpanOutcome.valueOf(
-                            Labels.text(series.labels(), OUTCOME).toUpperCase(Locale.ROOT));
+                            KeyValues.text(series.labels(), OUTCOME).toUpperCase(Locale.ROOT));
             Distribution seconds = series.distribution().orElseThrow();
             if (target.kind() == CallTarget.Kind.SERVICE) {
                 groups.add(new CallGroup(above, service, target, outcome, seconds));

@@ -3,6 +3,7 @@ package io.tempo.querier.map;
 import static io.tempo.querier.map.Labels.SERVICE;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.map.ServiceMap.Edge;
@@ -34,7 +35,7 @@ final class LinkEdges {
         String busiest = " | count_over_time() by (%s) | topk(%d)".formatted(SERVICE, MAX_SERVICES);
         List<Edge> edges = new ArrayList<>();
         for (Series series : source.measure(TraceSpans.where(recent, HAS_LINK, busiest))) {
-            String service = Labels.text(series.labels(), SERVICE);
+            String service = KeyValues.text(series.labels(), SERVICE);
             String condition = Labels.equal(SERVICE, service) + " && " + HAS_LINK;
             for (String linked : linkedServices(source, recent, condition)) {
                 if (!linked.equals(service)) {
@@ -68,10 +69,12 @@ final class LinkEdges {
                                                 .formatted(
                                                         Labels.equal(
                                                                 "trace:id",
-                                                                Labels.text(link, "link:traceID")),
+                                                                KeyValues.text(
+                                                                        link, "link:traceID")),
                                                         Labels.equal(
                                                                 "span:id",
-                                                                Labels.text(link, "link:spanID"))))
+                                                                KeyValues.text(
+                                                                        link, "link:spanID"))))
                         .collect(Collectors.joining(" || "));
         if (targets.isEmpty()) {
             return List.of();
@@ -82,7 +85,7 @@ final class LinkEdges {
                         Math.max(1, recent.startSeconds() - RECENT_SECONDS),
                         recent.endSeconds());
         return attributes(source, spans)
-                .map(span -> Labels.text(span, "service.name"))
+                .map(span -> KeyValues.text(span, "service.name"))
                 .distinct()
                 .toList();
     }

@@ -1,6 +1,7 @@
 package io.tempo.querier.map;
 
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.map.ServiceMap.Edge;
@@ -45,9 +46,10 @@ public final class MapBuilder {
         for (Series series : source.measure(TraceSpans.where(traces, REQUESTS, count))) {
             long requests = Math.round(series.values()[0]);
             boolean failed =
-                    Labels.text(series.labels(), "span:outcome").equals(SpanOutcome.FAILED.word());
+                    KeyValues.text(series.labels(), "span:outcome")
+                            .equals(SpanOutcome.FAILED.word());
             add(
-                    Node.serviceId(Labels.text(series.labels(), Labels.SERVICE)),
+                    Node.serviceId(KeyValues.text(series.labels(), Labels.SERVICE)),
                     requests,
                     failed ? requests : 0);
         }

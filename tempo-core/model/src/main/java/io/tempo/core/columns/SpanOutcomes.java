@@ -9,7 +9,6 @@ import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.ValueType;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -53,10 +52,7 @@ public final class SpanOutcomes {
 
     private static final List<SpanOutcome> BY_ID = List.of(SpanOutcome.values());
     private static final ByteStrings WORDS =
-            ByteStrings.copyOf(
-                    BY_ID.stream()
-                            .map(outcome -> outcome.word().getBytes(StandardCharsets.UTF_8))
-                            .toArray(byte[][]::new));
+            ByteStrings.of(BY_ID.stream().map(SpanOutcome::word).toArray(String[]::new));
     private static final int OK = BY_ID.indexOf(SpanOutcome.OK);
     private static final int FAILED = BY_ID.indexOf(SpanOutcome.FAILED);
     private static final int UNDECIDED = -1;

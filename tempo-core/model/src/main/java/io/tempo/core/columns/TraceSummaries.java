@@ -106,9 +106,7 @@ public final class TraceSummaries {
                 int span = layout.spans[i];
                 long spanStart = c.spanStartNanos[span];
                 long spanEnd = spanStart + c.spanDurationNanos[span];
-                if (start == 0 || spanStart != 0 && Long.compareUnsigned(spanStart, start) < 0) {
-                    start = spanStart;
-                }
+                start = earlierStart(start, spanStart);
                 if (Long.compareUnsigned(spanEnd, end) > 0) {
                     end = spanEnd;
                 }
@@ -205,5 +203,10 @@ public final class TraceSummaries {
             int b = serviceOf(groupB);
             return a == b ? 0 : c.strings.compare(a, b);
         }
+    }
+
+    /** The earlier of two starts in unsigned unix nanoseconds, where 0 means unknown. */
+    public static long earlierStart(long a, long b) {
+        return a == 0 || (b != 0 && Long.compareUnsigned(b, a) < 0) ? b : a;
     }
 }

@@ -66,6 +66,11 @@ public final class Conventions {
             List.of("network.peer.address", "net.peer.ip", "peer.ipv4");
     public static final List<String> PORT = List.of("server.port", "net.peer.port", "peer.port");
     public static final List<String> URL = List.of("url.full", "http.url");
+
+    /** Groups: host with port, path. Credentials, query and fragment are left out. */
+    public static final Pattern URL_PARTS =
+            Pattern.compile("\\w+://(?:[^/?#]*@)?([^/?#]*)([^?#]*)");
+
     public static final List<String> PATH = List.of("url.path", "http.path", "http.target");
     public static final List<String> STATEMENT =
             List.of("db.query.text", "db.statement", "sql.query", "jdbc.query[0]");

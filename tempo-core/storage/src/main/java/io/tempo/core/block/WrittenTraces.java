@@ -63,9 +63,7 @@ final class WrittenTraces {
     }
 
     private void addTime(long start, long end) {
-        if (startNanos == 0 || (start != 0 && Long.compareUnsigned(start, startNanos) < 0)) {
-            startNanos = start;
-        }
+        startNanos = TraceSummaries.earlierStart(startNanos, start);
         if (Long.compareUnsigned(end, endNanos) > 0) {
             endNanos = end;
         }

@@ -9,6 +9,7 @@ import static io.tempo.core.model.AttributeScope.SPAN;
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.NestedSets;
 import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceSummaries;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
@@ -259,17 +260,13 @@ public final class JoinedTable implements TraceTable {
         return column;
     }
 
-    /** A part that starts at 0 has no known start. */
     private long[] traceStarts() {
         readPartsAhead(List.of(NumberField.TRACE_START, NumberField.TRACE_DURATION));
         long[] starts = new long[traceCount()];
         for (int p = 0; p < parts.size(); p++) {
             long[] ofPart = parts.get(p).numbers(NumberField.TRACE_START);
             for (int i = 0; i < traces[p].length; i++) {
-                long known = starts[traces[p][i]];
-                if (known == 0 || (ofPart[i] != 0 && Long.compareUnsigned(ofPart[i], known) < 0)) {
-                    starts[traces[p][i]] = ofPart[i];
-                }
+                starts[traces[p][i]] = TraceSummaries.earlierStart(starts[traces[p][i]], ofPart[i]);
             }
         }
         return starts;

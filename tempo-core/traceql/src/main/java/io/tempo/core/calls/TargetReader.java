@@ -8,13 +8,11 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.ValueType;
 
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Numbers the targets that the spans of a table name. A span costs one hash lookup, and a column is
@@ -30,8 +28,6 @@ final class TargetReader {
     /** Likewise for one that no span answers. */
     static final int UNKNOWN = 2;
 
-    private static final Pattern AUTHORITY = Pattern.compile("\\w+://(?:[^/?#]*@)?([^/?#]*)");
-
     private final TraceTable table;
     private final Attribute systems = new Attribute(Conventions.DATABASE_SYSTEM);
     private final Attribute databases = new Attribute(Conventions.DATABASE_NAME);
@@ -42,7 +38,7 @@ final class TargetReader {
     private final Attribute brokers = new Attribute(Conventions.MESSAGING_SYSTEM);
     private final Attribute rpcServices = new Attribute(Conventions.RPC_SERVICE);
     private final Map<Parts, Integer> ids = new HashMap<>();
-    private final List<byte[]> texts = new ArrayList<>();
+    private final List<String> texts = new ArrayList<>();
 
     private record Parts(boolean answered, String system, String name, String port, String rpc) {
         CallTarget target() {
@@ -61,7 +57,7 @@ final class TargetReader {
 
     TargetReader(TraceTable table) {
         this.table = table;
-        texts.add(new byte[0]);
+        texts.add("");
         idOf(new Parts(true, "", "", "", ""));
         idOf(new Parts(false, "", "", "", ""));
     }
@@ -83,14 +79,14 @@ final class TargetReader {
         if (id == null) {
             id = texts.size();
             ids.put(parts, id);
-            texts.add(parts.target().text().getBytes(StandardCharsets.UTF_8));
+            texts.add(parts.target().text());
         }
         return id;
     }
 
     /** The {@link CallTarget#text} of each id. */
     ByteStrings texts() {
-        return ByteStrings.copyOf(texts.toArray(byte[][]::new));
+        return ByteStrings.of(texts.toArray(String[]::new));
     }
 
     private String host(int span) {
@@ -98,7 +94,7 @@ final class TargetReader {
         if (!host.isEmpty()) {
             return host;
         }
-        Matcher url = AUTHORITY.matcher(urls.of(span));
+        Matcher url = Conventions.URL_PARTS.matcher(urls.of(span));
         String address = url.lookingAt() ? url.group(1) : addresses.of(span);
         return address.isEmpty() ? brokers.of(span) : address;
     }

@@ -32,10 +32,6 @@ import java.util.stream.Stream;
  */
 final class SpanTexts {
 
-    /** Groups: host with port, path. Credentials, query and fragment are left out. */
-    private static final Pattern URL =
-            Pattern.compile("\\w+://(?:[^/?#]*@)?([^/?#]*)([^?#]*)", Pattern.DOTALL);
-
     /** The keys that {@link #readAhead} fetches; one that is missing here only costs a round. */
     private static final Set<String> DESCRIBING_KEYS =
             Stream.of(
@@ -217,7 +213,7 @@ final class SpanTexts {
     }
 
     private String urlPart(int span, int group) {
-        Matcher url = URL.matcher(ofSpan(span, Conventions.URL).text());
+        Matcher url = Conventions.URL_PARTS.matcher(ofSpan(span, Conventions.URL).text());
         return url.lookingAt() ? url.group(group) : "";
     }
 

@@ -8,7 +8,6 @@ import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.SpanOutcome;
 
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -22,15 +21,14 @@ public final class TraceOutcomes {
 
     private static final List<Outcome> BY_ID = List.of(Outcome.values());
     private static final ByteStrings WORDS =
-            ByteStrings.copyOf(
+            ByteStrings.of(
                     BY_ID.stream()
                             .map(
                                     outcome ->
                                             outcome == Outcome.NO_ERRORS
                                                     ? SpanOutcome.OK.word()
                                                     : outcome.word())
-                            .map(word -> word.getBytes(StandardCharsets.UTF_8))
-                            .toArray(byte[][]::new));
+                            .toArray(String[]::new));
 
     private TraceOutcomes() {}
 

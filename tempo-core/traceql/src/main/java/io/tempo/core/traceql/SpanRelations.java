@@ -6,7 +6,6 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
-import io.tempo.core.traceql.MetricsExpression.MetricsQuery;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
 import io.tempo.core.traceql.SpansetExpression.WrappedPipeline;
@@ -24,10 +23,8 @@ public final class SpanRelations {
 
     /** Whether the result for a span depends on other spans of its trace. */
     public static boolean needsWholeTraces(Query query) {
-        return query.body() instanceof Pipeline pipeline
-                ? relates(pipeline)
-                : metrics(query)
-                        .anyMatch(one -> relates(one.pipeline()) || relates(one.function()));
+        return query.pipelines().anyMatch(SpanRelations::relates)
+                || query.metrics().anyMatch(one -> relates(one.function()));
     }
 
     /**
@@ -36,12 +33,10 @@ public final class SpanRelations {
      */
     public static List<Pipeline> partFilters(Query query) {
         List<FieldExpression> required =
-                query.body() instanceof Pipeline pipeline
-                        ? required(pipeline)
-                        : metrics(query)
-                                .map(one -> required(one.pipeline()))
-                                .reduce(SpanRelations::either)
-                                .orElse(List.of());
+                query.pipelines()
+                        .map(SpanRelations::required)
+                        .reduce(SpanRelations::either)
+                        .orElse(List.of());
         return required.stream()
                 .map(one -> new Pipeline(List.of(new SpansetFilter(one, one.at())), one.at()))
                 .toList();
@@ -54,12 +49,10 @@ public final class SpanRelations {
 
     /** A test that the duration of every matching trace passes, in nanoseconds. */
     public static LongPredicate traceDurations(Query query) {
-        return query.body() instanceof Pipeline pipeline
-                ? traceDurations(pipeline)
-                : metrics(query)
-                        .map(one -> traceDurations(one.pipeline()))
-                        .reduce(LongPredicate::or)
-                        .orElse(_ -> true);
+        return query.pipelines()
+                .map(SpanRelations::traceDurations)
+                .reduce(LongPredicate::or)
+                .orElse(_ -> true);
     }
 
     private static LongPredicate traceDurations(Pipeline pipeline) {
@@ -76,23 +69,6 @@ public final class SpanRelations {
             }
         }
         return all;
-    }
-
-    private static Stream<MetricsQuery> metrics(Query query) {
-        return switch (query.body()) {
-            case Pipeline _ -> Stream.of();
-            case MetricsQuery one -> Stream.of(one);
-            case MetricsMath math -> metrics(math.expression());
-        };
-    }
-
-    private static Stream<MetricsQuery> metrics(MetricsExpression expression) {
-        return switch (expression) {
-            case MetricsQuery one -> Stream.of(one);
-            case MetricsExpression.MetricsOperation both ->
-                    Stream.concat(metrics(both.left()), metrics(both.right()));
-            case MetricsExpression.MetricsConstant _ -> Stream.of();
-        };
     }
 
     private static boolean relates(MetricsFunction function) {

@@ -2,13 +2,13 @@ package io.tempo.querier.api.diff;
 
 import com.google.protobuf.ByteString;
 
-import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.resource.v1.Resource;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.tempo.core.columns.SpanParents;
+import io.tempo.core.otlp.KeyValues;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class TraceTree {
         private Node(Span span, Resource resource) {
             this.span = span;
             this.resource = resource;
-            this.service = serviceName(resource);
+            this.service = KeyValues.text(resource.getAttributesList(), "service.name");
         }
 
         Span span() {
@@ -152,15 +152,6 @@ final class TraceTree {
                 open.add(node.children);
             }
         }
-    }
-
-    private static String serviceName(Resource resource) {
-        for (KeyValue attribute : resource.getAttributesList()) {
-            if (attribute.getKey().equals("service.name")) {
-                return attribute.getValue().getStringValue();
-            }
-        }
-        return "";
     }
 
     /** All spans, by start. */

@@ -11,12 +11,11 @@ import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
 import io.tempo.core.traceql.Intrinsic;
-import io.tempo.core.traceql.MetricsExpression;
-import io.tempo.core.traceql.MetricsMath;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SearchWords;
+import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.SpansetExpression;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
@@ -42,20 +41,7 @@ public final class Conditions {
 
     /** The condition of a validated query: a search, or metrics of one or more pipelines. */
     public static Condition of(Query query) {
-        return switch (query.body()) {
-            case Pipeline pipeline -> of(pipeline);
-            case MetricsExpression.MetricsQuery metrics -> of(metrics.pipeline());
-            case MetricsMath math -> ofMetrics(math.expression());
-        };
-    }
-
-    private static Condition ofMetrics(MetricsExpression expression) {
-        return switch (expression) {
-            case MetricsExpression.MetricsQuery metrics -> of(metrics.pipeline());
-            case MetricsExpression.MetricsOperation operation ->
-                    anyOf(List.of(ofMetrics(operation.left()), ofMetrics(operation.right())));
-            case MetricsExpression.MetricsConstant _ -> anyOf(List.of());
-        };
+        return anyOf(query.pipelines().map(Conditions::of).toList());
     }
 
     /** The condition of the stages of a validated pipeline that filter before all others. */
@@ -169,18 +155,12 @@ public final class Conditions {
         };
     }
 
-    /** Iterates over the left side, where the parser nests long chains. */
     private Condition ofLogical(BinaryOperation logical) {
-        List<Condition> operands = new ArrayList<>();
-        FieldExpression rest = logical;
-        while (rest instanceof BinaryOperation next && next.operator() == logical.operator()) {
-            operands.add(ofExpression(next.right()));
-            rest = next.left();
-        }
-        operands.add(ofExpression(rest));
-        return logical.operator() == Operator.AND
-                ? allOf(operands.reversed())
-                : anyOf(operands.reversed());
+        List<Condition> operands =
+                SpanRelations.operands(logical, logical.operator()).stream()
+                        .map(this::ofExpression)
+                        .toList();
+        return logical.operator() == Operator.AND ? allOf(operands) : anyOf(operands);
     }
 
     private Condition failing() {

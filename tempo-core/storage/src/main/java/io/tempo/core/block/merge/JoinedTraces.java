@@ -3,6 +3,7 @@ package io.tempo.core.block.merge;
 import io.tempo.core.block.BlockSchema;
 import io.tempo.core.block.SpanAssembler;
 import io.tempo.core.columns.NestedSets;
+import io.tempo.core.columns.TraceSummaries;
 import io.tempo.core.model.SeededHash;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.LeafData;
@@ -297,11 +298,7 @@ final class JoinedTraces {
             int t = wanted[i];
             for (int p = plan.partStart[t]; p < plan.partStart[t + 1]; p++) {
                 Part part = parts[p];
-                if (start[i] == 0
-                        || (part.startNanos != 0
-                                && Long.compareUnsigned(part.startNanos, start[i]) < 0)) {
-                    start[i] = part.startNanos;
-                }
+                start[i] = TraceSummaries.earlierStart(start[i], part.startNanos);
                 if (Long.compareUnsigned(part.endNanos, end[i]) > 0) {
                     end[i] = part.endNanos;
                 }

@@ -9,6 +9,7 @@ import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
 import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.UnaryOperator;
 
@@ -112,23 +113,15 @@ final class PredicateBinder {
      * operation false, not those around it: such a disjunction stays as it is.
      */
     private void flatten(FieldExpression expression, Operator operator, List<Predicate> out) {
-        // Iterative on the left side, where the parser nests.
-        List<FieldExpression> right = new ArrayList<>();
-        FieldExpression e = expression;
-        while (e instanceof BinaryOperation binary && binary.operator() == operator) {
-            right.add(binary.right());
-            e = binary.left();
-        }
         List<Predicate> operands = new ArrayList<>();
-        operands.add(bind(e, true));
-        for (int i = right.size() - 1; i >= 0; i--) {
+        for (FieldExpression operand : SpanRelations.operands(expression, operator)) {
             if (operator == Operator.AND
-                    && right.get(i) instanceof BinaryOperation nested
+                    && operand instanceof BinaryOperation nested
                     && nested.operator() == Operator.AND) {
                 flatten(nested, operator, operands);
                 continue;
             }
-            Predicate next = bind(right.get(i), true);
+            Predicate next = bind(operand, true);
             if (operator == Operator.OR
                     && operands.size() > 1
                     && (!next.isBoolean() || !allBoolean(operands))) {
@@ -163,14 +156,8 @@ final class PredicateBinder {
 
     /** Whether an expression is comparisons joined by {@code &&} alone. */
     private static boolean isConjunction(FieldExpression expression) {
-        FieldExpression e = expression;
-        while (e instanceof BinaryOperation binary && binary.operator() == Operator.AND) {
-            if (!isComparison(binary.right())) {
-                return false;
-            }
-            e = binary.left();
-        }
-        return isComparison(e);
+        return SpanRelations.operands(expression, Operator.AND).stream()
+                .allMatch(PredicateBinder::isComparison);
     }
 
     private static boolean isComparison(FieldExpression expression) {

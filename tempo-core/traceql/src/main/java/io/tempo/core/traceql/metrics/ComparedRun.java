@@ -113,12 +113,14 @@ final class ComparedRun {
 
     /** The columns that tell the selection from the baseline. */
     static List<TableColumn> selectionColumns(MetricsFunction.Compare function) {
-        List<TableColumn> columns = new ArrayList<>();
-        Pipeline selection = new Pipeline(List.of(function.filter()), Position.NONE);
-        for (Field field : QueryPlan.of(selection, Dialect.REFERENCE).fields()) {
-            columns.addAll(PlanColumns.of(field));
-        }
-        return columns;
+        return selection(function).fields().stream()
+                .flatMap(field -> PlanColumns.of(field).stream())
+                .toList();
+    }
+
+    static QueryPlan selection(MetricsFunction.Compare function) {
+        return QueryPlan.of(
+                new Pipeline(List.of(function.filter()), Position.NONE), Dialect.REFERENCE);
     }
 
     /** Compares the fields whose columns are wanted. */

@@ -5,10 +5,6 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.MetricsFunction;
-import io.tempo.core.traceql.Pipeline;
-import io.tempo.core.traceql.Position;
-import io.tempo.core.traceql.engine.Dialect;
-import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
 import java.util.Arrays;
@@ -72,10 +68,7 @@ public final class FlatComparison {
         return function.startNanos() % SECOND_NANOS == 0
                 && function.endNanos() % SECOND_NANOS == 0
                 && unit.request().encoding() == SeriesEncoding.V3
-                && !QueryPlan.of(
-                                new Pipeline(List.of(function.filter()), Position.NONE),
-                                Dialect.REFERENCE)
-                        .readsAllAttributes();
+                && !ComparedRun.selection(function).readsAllAttributes();
     }
 
     /** Counts rows of the flat table; {@code traces} has the trace of each in the row group. */

@@ -22,10 +22,8 @@ import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
@@ -50,15 +48,11 @@ public final class MetricsPlan {
         this.body = query.body();
         this.maySample = query.hints().findBoolean("sample").orElse(true);
         this.request = request;
-        Set<Part> distinct = new LinkedHashSet<>();
-        switch (body) {
-            case Pipeline pipeline ->
-                    throw new TraceQlException(
-                            TraceQlException.Kind.VALIDATION, body.at(), "not a metrics query");
-            case MetricsQuery one -> distinct.add(Part.of(one));
-            case MetricsMath math -> collect(math.expression(), distinct);
+        if (!query.isMetrics()) {
+            throw new TraceQlException(
+                    TraceQlException.Kind.VALIDATION, body.at(), "not a metrics query");
         }
-        parts = List.copyOf(distinct);
+        parts = query.metrics().map(Part::of).distinct().toList();
         int exemplars = exemplars(query.hints());
         for (Part part : parts) {
             units.add(
@@ -79,17 +73,6 @@ public final class MetricsPlan {
      */
     public static MetricsPlan of(Query query, MetricsRequest request) {
         return new MetricsPlan(query, request);
-    }
-
-    private static void collect(MetricsExpression expression, Set<Part> parts) {
-        switch (expression) {
-            case MetricsQuery query -> parts.add(Part.of(query));
-            case MetricsOperation operation -> {
-                collect(operation.left(), parts);
-                collect(operation.right(), parts);
-            }
-            case MetricsConstant constant -> {}
-        }
     }
 
     /** How many the hints ask for; never more than the request allows. */
