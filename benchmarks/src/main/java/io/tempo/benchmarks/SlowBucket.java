@@ -11,6 +11,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
 
 import java.io.ByteArrayOutputStream;
@@ -26,6 +27,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -201,9 +203,9 @@ final class SlowBucket implements AutoCloseable {
             exchange.sendResponseHeaders(200, -1);
         } else if (source != null) {
             byte[] content = objects.get(key(URLDecoder.decode(source, UTF_8)));
-            write(exchange, key, content, "CopyObjectResult");
+            write(exchange, key, List.of(content), "CopyObjectResult");
         } else {
-            write(exchange, key, body(exchange), "");
+            write(exchange, key, List.of(body(exchange)), "");
         }
     }
 
@@ -215,14 +217,13 @@ final class SlowBucket implements AutoCloseable {
             answer(exchange, 200, element("InitiateMultipartUploadResult", text("UploadId", id)));
             return;
         }
-        ByteArrayOutputStream content = new ByteArrayOutputStream();
-        uploads.remove(upload).values().forEach(content::writeBytes);
-        write(exchange, key, content.toByteArray(), "CompleteMultipartUploadResult");
+        write(exchange, key, uploads.remove(upload).values(), "CompleteMultipartUploadResult");
     }
 
     /** Writes an object if the request's conditions hold; without a result the body is empty. */
     private synchronized void write(
-            HttpExchange exchange, String key, byte[] content, String result) throws IOException {
+            HttpExchange exchange, String key, Collection<byte[]> parts, String result)
+            throws IOException {
         Headers request = exchange.getRequestHeaders();
         String current = currentEtag(key);
         String expected = request.getFirst("If-Match");
@@ -231,7 +232,12 @@ final class SlowBucket implements AutoCloseable {
             refuse(exchange, 412, "PreconditionFailed");
             return;
         }
-        objects.put(key, content);
+        try (ObjectOutput out = objects.create(key)) {
+            for (byte[] part : parts) {
+                out.write(part);
+            }
+            out.commit();
+        }
         ObjectInfo object = objects.stat(key);
         exchange.getResponseHeaders().set("ETag", etag(object));
         String body = element(result, text("Bucket", NAME) + describe(object));
