@@ -44,11 +44,11 @@ final class DiskWatch {
                         "the disk needs attention",
                         shell.metrics(),
                         () -> {
-                            if (!local) {
-                                checkNoBlocks(blocks);
-                            }
                             for (Path folder : folders) {
                                 checkRoom(folder, local);
+                            }
+                            if (!local) {
+                                checkNoBlocks(blocks);
                             }
                         });
         shell.serving("disk", task).start(Duration.ofMinutes(1));
