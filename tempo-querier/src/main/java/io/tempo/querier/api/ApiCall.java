@@ -50,10 +50,10 @@ record ApiCall(ServiceRequestContext ctx, HttpRequest request, List<TenantId> te
      * A reply without {@code metrics.additionalMetrics} in JSON, unless the client asks for it.
      * Grafana's data source does not know that key, and refuses the whole answer.
      */
-    Reply<? extends Message> withRequestedMetrics(Reply<? extends Message> reply)
-            throws ApiException {
+    Reply<? extends Message> withRequestedMetrics(
+            Reply<? extends Message> reply, ResponseFormat format) throws ApiException {
         if (parameters().bool("additionalMetrics", false)
-                || format() != ResponseFormat.JSON
+                || format != ResponseFormat.JSON
                 || reply.unreadable().isEmpty()) {
             return reply;
         }

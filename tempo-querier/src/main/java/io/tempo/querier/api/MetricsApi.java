@@ -50,7 +50,7 @@ final class MetricsApi {
 
     private static HttpResponse json(ApiCall call, Reply<? extends Message> reply)
             throws ApiException {
-        return ResponseFormat.JSON.response(call.withRequestedMetrics(reply));
+        return ResponseFormat.JSON.response(call.withRequestedMetrics(reply, ResponseFormat.JSON));
     }
 
     /**

@@ -46,7 +46,7 @@ final class SearchApi {
                         Explanation.NONE);
         Reply<SearchResponse> reply = reply(answer, search, caller);
         return search.cursor().isEmpty()
-                ? format.response(call.withRequestedMetrics(reply))
+                ? format.response(call.withRequestedMetrics(reply, format))
                 : format.response(reply, SearchParameters.CURSOR, "\"" + answer.moment() + '"');
     }
 
