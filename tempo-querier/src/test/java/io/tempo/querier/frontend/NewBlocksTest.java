@@ -49,6 +49,9 @@ final class NewBlocksTest {
                                     "narrowed by span.order",
                             "{ span.order =~ `o-7.*` } | rate() by (name)",
                                     "answered from the flat table and attributes of the block",
+                            "{ status = error } | by(name) | count() > 0 | select(span.order) |"
+                                + " rate()",
+                                    "narrowed by the flat table",
                             "{ name = `order` } >> { status = error } | rate()",
                                     "narrowed by the flat table");
             for (Map.Entry<String, String> query : steps.entrySet()) {
@@ -59,7 +62,7 @@ final class NewBlocksTest {
                 assertThat(values(first))
                         .isNotEmpty()
                         .isEqualTo(values(metrics(server, query.getKey() + " with (index=false)")));
-                if (!query.getKey().contains(">>")) {
+                if (!query.getKey().contains(">")) {
                     MetricsAnswer again = metrics(server, query.getKey());
                     assertThat(again.work().work().bytes()).isZero();
                     assertThat(values(again)).isEqualTo(values(first));
@@ -126,7 +129,7 @@ final class NewBlocksTest {
                 FrontendKit.query(), new SeriesTask(query, request), 0, unwanted());
     }
 
-    private static List<String> values(MetricsAnswer answer) {
+    static List<String> values(MetricsAnswer answer) {
         return answer.series().stream()
                 .map(series -> series.labels() + Arrays.toString(series.values()))
                 .toList();

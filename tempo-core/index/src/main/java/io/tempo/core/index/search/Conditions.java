@@ -14,6 +14,7 @@ import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.ScalarExpression;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.SpansetExpression;
@@ -89,14 +90,26 @@ public final class Conditions {
 
     /** Whether the evaluation of a pipeline can end with an error. */
     public static boolean canFail(Pipeline pipeline) {
-        Conditions conditions = new Conditions();
-        for (Stage stage : pipeline.stages()) {
-            if (!(stage instanceof SpansetExpression spanset)) {
-                return true;
+        return pipeline.stages().stream().anyMatch(Conditions::canFail);
+    }
+
+    private static boolean canFail(Stage stage) {
+        return switch (stage) {
+            case SpansetExpression spanset -> {
+                Conditions conditions = new Conditions();
+                conditions.ofSpanset(spanset);
+                yield conditions.mayFail;
             }
-            conditions.ofSpanset(spanset);
-        }
-        return conditions.mayFail;
+            case Stage.GroupBy by -> !(by.expression() instanceof Field);
+            case Stage.ScalarFilter filter -> !isPlain(filter.left()) || !isPlain(filter.right());
+            case Stage.Select _, Stage.Coalesce _ -> false;
+        };
+    }
+
+    private static boolean isPlain(ScalarExpression scalar) {
+        return scalar instanceof ScalarExpression.ScalarLiteral
+                || (scalar instanceof ScalarExpression.Aggregate aggregate
+                        && aggregate.argument().map(Field.class::isInstance).orElse(true));
     }
 
     public static Condition allOf(List<Condition> operands) {
