@@ -26,6 +26,11 @@ export const seriesOf: typeof stored.seriesOf = (query, range, signal, step) =>
 export const valuesOf: typeof stored.valuesOf = (query, range, signal) =>
   weighted(query, (text) => stored.valuesOf(text, range, signal), signal);
 
+/** Whether the answers for the current view are estimates, and not counts of the stored traces. */
+export async function isWeighted(signal?: AbortSignal): Promise<boolean> {
+  return isSampled(signal);
+}
+
 /** Most data has no weights, so the plain query does not wait for the probe. */
 async function weighted<T>(query: string, ask: (query: string) => Promise<T>, signal?: AbortSignal): Promise<T> {
   const known = isSampled(signal);

@@ -1,3 +1,4 @@
+import { useMemo } from 'preact/hooks';
 import type { FoundTrace } from '../../api/search';
 import { measurable } from '../../api/server';
 import { Problem } from '../../parts/Parts';
@@ -5,10 +6,10 @@ import { useReleases } from '../../parts/ReleaseMarks';
 import { asksForRoots, FAILED, narrowed, TOP, TRACE_FAILED, wantsTraces } from '../../query/conditions';
 import { selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
-import { useAnswer } from '../../state/answer';
+import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import type { View } from '../../state/url';
-import { densityOf } from './density';
+import { densityOf, type Density } from './density';
 import { Heatmap } from './Heatmap';
 import { Scatter } from './Scatter';
 import { WrongNow } from './WrongNow';
@@ -28,16 +29,35 @@ export function countedBy(query: string): { noun: 'trace' | 'span'; field: strin
     : { noun, all: spans, field: 'duration', outcome: FAILED.field };
 }
 
+/** Counts all matches of a search that lists only some, once for its chart and its summary. */
+export function useDensity(view: View, range: Range, more: boolean): Answer<Density | undefined> {
+  const counted = countedBy(view.q ?? '');
+  const wanted = more && !measures(view.q ?? '');
+  const request = useMemo(() => ({}), [wanted, counted.all, range, view.tenant]);
+  const answer = useAnswer(
+    async (signal) => ({
+      request,
+      density: wanted ? await densityOf(counted, counted.field, (await measurable(range)).range, signal) : undefined,
+    }),
+    [request],
+  );
+  // The first render of a new search still has the answer of the previous one.
+  const isOutdated = answer.value !== undefined && answer.value.request !== request;
+  return { ...answer, value: answer.value?.density, running: answer.running || isOutdated };
+}
+
 /** A chart of all matches by time and duration: each trace if all are listed, else a heatmap of counts. */
 export function Overview({
   traces,
   more,
+  density: { value: density, running, failure },
   isListed,
   range,
   view,
 }: {
   traces: FoundTrace[];
   more: boolean;
+  density: Answer<Density | undefined>;
   /** Whether the search has ended. */
   isListed: boolean;
   range: Range;
@@ -46,14 +66,6 @@ export function Overview({
   const counted = countedBy(view.q ?? '');
   const { field } = counted;
   const shown = !measures(view.q ?? '');
-  const {
-    value: density,
-    running,
-    failure,
-  } = useAnswer(
-    async (signal) => (more && shown ? densityOf(counted, field, (await measurable(range)).range, signal) : undefined),
-    [more, shown, counted.all, range, view.tenant],
-  );
   const charted = density && { start: density.times[0]! / 1000, end: density.times.at(-1)! / 1000 };
   const { value: releases } = useReleases(charted);
   if (!shown) {

@@ -8,7 +8,7 @@ import { change, linkTo, useView, type View } from '../../state/url';
 import { later } from '../../parts/later';
 import { AddColumn } from './Columns';
 import { leaveResults, takeResults } from './lastResults';
-import { Overview } from './Overview';
+import { Overview, useDensity } from './Overview';
 import { Results, newestFirst } from './Results';
 import { Summary } from './Summary';
 import { useSearch } from './useSearch';
@@ -52,6 +52,7 @@ export function Search() {
     settled !== undefined ||
     answer.nextPage !== undefined ||
     ((running || Boolean(cancelled)) && traces.length >= limit);
+  const density = useDensity(answered, range, more && traces.length > 0);
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
   const nothing = traces.length === 0 && !running && !cancelled && failure === undefined && !calculates(query);
   const status = cancelled && <span>The search was cancelled before it had looked everywhere.</span>;
@@ -69,11 +70,12 @@ export function Search() {
             isListed={!running || answer.nextPage !== undefined}
             traces={traces}
             more={more}
+            density={density}
             range={range}
             view={answered}
           />
           <div class="summary">
-            <Summary traces={traces} more={more} range={range} view={answered} />
+            <Summary traces={traces} more={more} density={density} range={range} view={answered} />
             {status}
             {settled && (
               <a

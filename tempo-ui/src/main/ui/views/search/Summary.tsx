@@ -14,9 +14,11 @@ import {
 } from '../../query/conditions';
 import { hasPipe, inTracesOf } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
-import { useAnswer } from '../../state/answer';
+import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkTo, type View } from '../../state/url';
+import { CANCELLED } from '../../state/work';
+import type { Density, Total } from './density';
 import { countedBy } from './Overview';
 
 const TRACE_HAS_ERRORS: Condition = { ...TRACE_FAILED, operator: '!=', value: '"ok"' };
@@ -24,37 +26,44 @@ const TRACE_HAS_ERRORS: Condition = { ...TRACE_FAILED, operator: '!=', value: '"
 interface Props {
   traces: FoundTrace[];
   more: boolean;
+  density: Answer<Density | undefined>;
   range: Range;
   view: View;
 }
 
+async function totalsOf(spans: string, outcome: string, range: Range, signal: AbortSignal): Promise<Total[]> {
+  const series = await valuesOf(`${spans} | count_over_time() by (${outcome})`, range, signal);
+  return series.map((one) => ({ outcome: labelOf(one, outcome), spans: Number(one.value ?? 0) }));
+}
+
 /** How many traces are listed and how many there are, with a link to those that failed. The link finds as many as it says. */
-export function Summary({ traces, more, range, view }: Props) {
+export function Summary({ traces, more, density, range, view }: Props) {
   const query = view.q ?? '';
   const { noun, all, outcome } = countedBy(query);
   const ofSpans = noun === 'span';
   const onlyFailed = ofSpans && filterOf(query)?.some(isFailure);
   const needsCount = !measures(query) && (more || (ofSpans && !onlyFailed));
+  const waitsForChart = more && density.running;
+  const ofChart = more && !density.running ? density.value?.totals : undefined;
   const { value, running, failure } = useAnswer(
     async (signal) => {
-      if (!needsCount) {
+      if (!needsCount || waitsForChart || density.failure === CANCELLED) {
         return undefined;
       }
       const covered = await measurable(range);
-      const [series, matchingTraces] = await Promise.all([
-        valuesOf(`${all} | count_over_time() by (${outcome})`, covered.range, signal),
+      const [outcomes, matchingTraces] = await Promise.all([
+        ofChart ?? totalsOf(all, outcome, covered.range, signal),
         more && ofSpans && !hasPipe(all) ? countOf(inTracesOf(all, ONE_PER_TRACE), covered.range, signal) : 0,
       ]);
-      const outcomes = series.map((one) => ({ word: labelOf(one, outcome), number: Number(one.value ?? 0) }));
       return { outcomes, matchingTraces, only: covered.only };
     },
-    [all, more, needsCount, range, view.tenant],
+    [all, more, needsCount, waitsForChart, range, view.tenant],
   );
   const counted = running ? undefined : value;
   const outcomes =
-    more || ofSpans ? (counted?.outcomes ?? []) : traces.map((trace) => ({ word: trace.outcome ?? 'ok', number: 1 }));
+    more || ofSpans ? (counted?.outcomes ?? []) : traces.map((trace) => ({ outcome: trace.outcome ?? 'ok', spans: 1 }));
   const total = (wanted?: string) =>
-    outcomes.filter(({ word }) => !wanted || word === wanted).reduce((sum, { number }) => sum + number, 0);
+    outcomes.filter((one) => !wanted || one.outcome === wanted).reduce((sum, one) => sum + one.spans, 0);
   const allTraces = ofSpans ? (counted?.matchingTraces ?? 0) : total();
   const spans = more
     ? total()

@@ -1,5 +1,5 @@
 import { labelOf, stepOf, type Series } from '../../api/metrics';
-import { seriesOf } from '../../api/traffic';
+import { isWeighted, seriesOf } from '../../api/traffic';
 import { alsoWith, fittedSeries } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 
@@ -10,6 +10,13 @@ export interface Density {
   /** The edges of rows in nanoseconds, ascending. */
   durations: number[];
   cells: Cell[];
+  /** The stored spans by outcome, also those without a duration; absent if the cells are estimates. */
+  totals?: Total[];
+}
+
+export interface Total {
+  outcome: string | undefined;
+  spans: number;
 }
 
 export interface Cell {
@@ -43,7 +50,11 @@ export async function densityOf(
   show?: (interim: Density) => void,
 ): Promise<Density | undefined> {
   const histogram = (spans: string, part: Range) =>
-    seriesOf(`${spans} | histogram_over_time(${measure}) by (${outcome}) with (exemplars=false)`, part, signal);
+    seriesOf(
+      `${spans} | histogram_over_time(${measure}) by (${outcome}) with (exemplars=false, zeros=true)`,
+      part,
+      signal,
+    );
   const { range, series } = await fittedSeries(asked, (part) => histogram(all, part), 0);
   const cellsIn = (found: Series[] = []) =>
     cellsOf(
@@ -52,7 +63,11 @@ export async function densityOf(
       range,
       stepOf(range),
     );
-  const whole = cellsIn(series);
+  const totals = series.map((one) => ({
+    outcome: labelOf(one, outcome),
+    spans: (one.samples ?? []).reduce((sum, { value = 0 }) => sum + Number(value), 0),
+  }));
+  const whole = { ...cellsIn(series), totals: (await isWeighted(signal)) ? undefined : totals };
   if (whole.cells.length === 0) {
     return undefined;
   }
@@ -69,7 +84,7 @@ export async function densityOf(
     .slice(1)
     .map((upTo) => `(${measure} > ${middleBelow(upTo)}ns && ${measure} <= ${Math.round(upTo)}ns)`)
     .join(' || ');
-  return halved(whole, cellsIn((await histogram(alsoWith(all, upperHalves), range)).series));
+  return { ...whole, ...halved(whole, cellsIn((await histogram(alsoWith(all, upperHalves), range)).series)) };
 }
 
 /** The middle, on a logarithmic axis, of the bucket that ends at a power of two. */
@@ -114,7 +129,8 @@ export function cellsOf(all: Series[], failed: Series[], range: Range, step: num
     for (const series of histogram) {
       const power = Math.round(Math.log2(Number(labelOf(series, '__bucket')) * 1e9));
       for (const { timestampMs, value } of series.samples ?? []) {
-        if (Number(value) > 0 && Number.isFinite(power)) {
+        // The axis is logarithmic, and has no place for spans without a duration.
+        if (Number(value) > 0 && power > 0) {
           const key = `${timestampMs} ${power}`;
           const cell = found.get(key) ?? { time: Number(timestampMs), power, spans: 0, failed: 0 };
           cell[counted] += Math.round(Number(value));

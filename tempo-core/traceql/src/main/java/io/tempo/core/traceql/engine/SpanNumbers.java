@@ -37,8 +37,8 @@ public abstract class SpanNumbers {
      * {@code e} holds what is above 2<sup>e-1</sup> and at most 2<sup>e</sup>.
      *
      * @param count how many of {@code spans}
-     * @param exponents where they go; -1 for floats, for values below 2, and where a span has no
-     *     number
+     * @param exponents where they go; 0 for values below 2; -1 for floats, and where a span has
+     *     no number
      */
     public abstract void loadExponents(int[] spans, int count, int[] exponents);
 
@@ -88,7 +88,7 @@ public abstract class SpanNumbers {
     }
 
     private static int exponent(long value) {
-        return value < 2 ? -1 : Long.SIZE - Long.numberOfLeadingZeros(value - 1);
+        return value < 2 ? 0 : Long.SIZE - Long.numberOfLeadingZeros(value - 1);
     }
 
     private static final class Nothing extends SpanNumbers {

@@ -93,7 +93,7 @@ final class GroupedRun {
                     batch.retainValues();
                 } else {
                     numbers.loadExponents(batch.spans, batch.count, batch.exponents);
-                    batch.retainExponents();
+                    batch.retainExponents(unit.countsZeros() ? 0 : 1);
                 }
             }
         }

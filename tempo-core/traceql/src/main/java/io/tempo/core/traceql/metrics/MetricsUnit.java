@@ -23,6 +23,7 @@ import java.util.Set;
  *
  * @param fields what the query reads of a span, for exemplars
  * @param extrapolated whether spans count for those left out when they were recorded
+ * @param countsZeros whether histograms have a bucket for values below 2
  * @param exemplars how many there may be at most
  */
 record MetricsUnit(
@@ -31,6 +32,7 @@ record MetricsUnit(
         List<Field> fields,
         Sampling sampling,
         boolean extrapolated,
+        boolean countsZeros,
         int exemplars,
         MetricsRequest request) {
 
@@ -58,6 +60,7 @@ record MetricsUnit(
                 new ArrayList<>(fields),
                 Sampling.of(hints, pipeline, function),
                 hints.findBoolean("extrapolate").orElse(false),
+                hints.findBoolean("zeros").orElse(false),
                 hasExemplars ? exemplars : 0,
                 request);
     }

@@ -26,9 +26,9 @@ public final class SeriesInput {
         accumulator.beginTable(expectedCounts);
     }
 
-    /** Whether spans of a duration count at all: histograms leave out values below 2. */
+    /** Whether spans of a duration count at all: by default histograms leave out values below 2. */
     public boolean counts(double nanos) {
-        return nanos >= 2 || !(accumulator instanceof Buckets);
+        return nanos >= 2 || unit.countsZeros() || !(accumulator instanceof Buckets);
     }
 
     /**
@@ -65,7 +65,7 @@ public final class SeriesInput {
         batch.groups[at] = group;
         batch.intervals[at] = interval;
         batch.values[at] = nanos;
-        batch.exponents[at] = Math.getExponent(Math.nextDown(nanos)) + 1;
+        batch.exponents[at] = Math.getExponent(Math.nextDown(Math.max(1, nanos))) + 1;
         batch.weights[at] = (double) spans;
     }
 

@@ -42,10 +42,10 @@ final class SpanBatch {
     }
 
     /** Leaves out the spans without a bucket. */
-    void retainExponents() {
+    void retainExponents(int least) {
         int kept = 0;
         for (int i = 0; i < count; i++) {
-            if (exponents[i] >= 0) {
+            if (exponents[i] >= least) {
                 spans[kept] = spans[i];
                 intervals[kept] = intervals[i];
                 weights[kept] = weights[i];
