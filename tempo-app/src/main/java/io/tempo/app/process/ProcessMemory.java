@@ -83,8 +83,9 @@ final class ProcessMemory implements AutoCloseable {
     /** As {@link MemoryPool#addCache}. */
     void addCache(MemoryShare share, LongConsumer resize) {
         // Every job needs a footer, and that of a large block takes longer to read than the job.
+        // Without the cache each job would hold a copy, so it stays even when the heap is full.
         long least = share == MemoryShare.READER_CACHE ? bytes(share) : 0;
-        pool.addCache(bytes(share), left -> resize.accept(left == 0 ? 0 : Math.max(least, left)));
+        pool.addCache(bytes(share), left -> resize.accept(Math.max(least, left)));
     }
 
     void start() {

@@ -35,7 +35,7 @@ public final class TraceIds {
     public static TraceIds ofSorted(long[] halves) {
         TraceIds ids = new TraceIds(halves);
         for (int i = 1; i < ids.size(); i++) {
-            if (ids.get(i - 1).compareTo(ids.get(i)) >= 0) {
+            if (ids.compare(i - 1, halves[2 * i], halves[2 * i + 1]) >= 0) {
                 throw new IllegalArgumentException(
                         "trace ids must ascend, found %s after %s"
                                 .formatted(ids.get(i), ids.get(i - 1)));
@@ -69,16 +69,29 @@ public final class TraceIds {
     }
 
     public TraceIds union(TraceIds other) {
-        Builder both = new Builder();
-        int a = 0;
-        int b = 0;
-        while (a < size() || b < other.size()) {
-            int order = a == size() ? 1 : b == other.size() ? -1 : get(a).compareTo(other.get(b));
-            both.add(order <= 0 ? get(a) : other.get(b));
+        long[] both = new long[halves.length + other.halves.length];
+        int length = 0;
+        for (int a = 0, b = 0; a < size() || b < other.size(); length += 2) {
+            int order =
+                    a == size()
+                            ? 1
+                            : b == other.size()
+                                    ? -1
+                                    : compare(a, other.halves[2 * b], other.halves[2 * b + 1]);
+            long[] from = order <= 0 ? halves : other.halves;
+            int at = 2 * (order <= 0 ? a : b);
+            both[length] = from[at];
+            both[length + 1] = from[at + 1];
             a += order <= 0 ? 1 : 0;
             b += order >= 0 ? 1 : 0;
         }
-        return both.build();
+        return new TraceIds(Arrays.copyOf(both, length));
+    }
+
+    /** As {@link TraceId#compareTo}, without allocating ids. */
+    private int compare(int index, long high, long low) {
+        int order = Long.compareUnsigned(halves[2 * index], high);
+        return order != 0 ? order : Long.compareUnsigned(halves[2 * index + 1], low);
     }
 
     public int size() {
@@ -109,7 +122,7 @@ public final class TraceIds {
         int to = size();
         while (from < to) {
             int middle = (from + to) >>> 1;
-            int order = get(middle).compareTo(id);
+            int order = compare(middle, id.high(), id.low());
             if (order == 0) {
                 return middle;
             }

@@ -12,6 +12,7 @@ import org.apache.parquet.format.SchemaElement;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 
 /**
  * Decoded parts of the files that a process has open, within a number of bytes for all of them;
@@ -36,16 +37,24 @@ public final class ColumnCache {
         TRACE_IDS("parquet-trace-ids"),
 
         /** Four bytes of each trace id of a row group. */
-        TRACE_FINGERPRINTS("parquet-trace-fingerprints"),
+        TRACE_FINGERPRINTS("parquet-trace-fingerprints", 1),
 
         /** The traces that a block shares with others. */
-        SHARED_TRACES("parquet-shared-traces"),
+        SHARED_TRACES("parquet-shared-traces", 0),
         FILE("parquet-file");
 
         private final String role;
 
+        /** A lower tier has the first claim to the cache, so scans do not evict it. */
+        private final int tier;
+
         Kind(String role) {
+            this(role, TIERS - 1);
+        }
+
+        Kind(String role, int tier) {
             this.role = role;
+            this.tier = tier;
         }
 
         /** Name in metrics, in the manner of the roles of {@code cache.caches}. */
@@ -65,9 +74,13 @@ public final class ColumnCache {
     private static final int OVERHEAD_BYTES = 128;
 
     private static final int MAX_SCHEMAS = 64;
+    private static final int TIERS = 3;
+
+    /** Of the bytes that lower tiers leave, for each tier but the last. */
+    private static final double TIER_SHARE = 0.8;
 
     private volatile long maxBytes;
-    private final Cache<Key, Part> parts;
+    private final List<Cache<Key, Part>> tiers;
 
     /** Schemas; those that were used last. The files of one store have one of very few. */
     private final Cache<Object, Object> schemas =
@@ -90,14 +103,17 @@ public final class ColumnCache {
      */
     public ColumnCache(long maxBytes) {
         this.maxBytes = maxBytes;
-        this.parts =
-                Caffeine.newBuilder()
-                        .maximumWeight(maxBytes)
-                        .weigher((Key key, Part part) -> part.bytes())
-                        .evictionListener(
-                                (Key key, Part part, RemovalCause cause) ->
-                                        evictions[key.kind.ordinal()].increment())
-                        .build();
+        this.tiers = Stream.generate(this::newTier).limit(TIERS).toList();
+    }
+
+    private Cache<Key, Part> newTier() {
+        return Caffeine.newBuilder()
+                .maximumWeight(maxBytes)
+                .weigher((Key key, Part part) -> part.bytes())
+                .evictionListener(
+                        (Key key, Part part, RemovalCause cause) ->
+                                evictions[key.kind.ordinal()].increment())
+                .build();
     }
 
     private static LongAdder[] counters() {
@@ -135,7 +151,7 @@ public final class ColumnCache {
 
     /** A part that was kept; null if it is not there. */
     <T> T get(Object file, Kind kind, long part, Class<T> type) {
-        Part kept = parts.getIfPresent(new Key(file, kind, part));
+        Part kept = tiers.get(kind.tier).getIfPresent(new Key(file, kind, part));
         (kept != null ? hits : misses)[kind.ordinal()].increment();
         return kept == null ? null : type.cast(kept.content());
     }
@@ -148,13 +164,19 @@ public final class ColumnCache {
     void put(Object file, Kind kind, long part, Object content, long bytes) {
         long weight = bytes + OVERHEAD_BYTES;
         if (weight <= Math.min(MAX_PART_BYTES, maxBytes)) {
-            parts.put(new Key(file, kind, part), new Part(content, (int) weight));
+            tiers.get(kind.tier).put(new Key(file, kind, part), new Part(content, (int) weight));
+            if (kind.tier < TIERS - 1) {
+                divide();
+            }
         }
     }
 
     /** Drops the parts of files whose {@link Owner} has closed them. Visits all parts. */
     public void dropClosed() {
-        parts.asMap().keySet().removeIf(key -> key.file instanceof Owner file && !file.isOpen());
+        for (Cache<Key, Part> tier : tiers) {
+            tier.asMap().keySet().removeIf(key -> key.file instanceof Owner file && !file.isOpen());
+        }
+        divide();
     }
 
     /** How often a part of the kind was asked for and found. */
@@ -174,6 +196,10 @@ public final class ColumnCache {
 
     /** Heap bytes that all kinds take now. */
     public long bytes() {
+        return tiers.stream().mapToLong(ColumnCache::bytes).sum();
+    }
+
+    private static long bytes(Cache<Key, Part> parts) {
         // Parts are weighed some time after they came, unless the cache is asked to do it now.
         parts.cleanUp();
         return parts.policy()
@@ -186,7 +212,16 @@ public final class ColumnCache {
     /** Sets the limit of {@link #bytes}, and evicts what exceeds it. */
     public void resize(long bytes) {
         maxBytes = bytes;
-        parts.policy().eviction().orElseThrow().setMaximum(bytes);
+        divide();
+    }
+
+    private synchronized void divide() {
+        long left = maxBytes;
+        for (Cache<Key, Part> tier : tiers.subList(0, TIERS - 1)) {
+            tier.policy().eviction().orElseThrow().setMaximum((long) (TIER_SHARE * left));
+            left = Math.max(0, left - bytes(tier));
+        }
+        tiers.getLast().policy().eviction().orElseThrow().setMaximum(left);
     }
 
     /** The limit of {@link #bytes}. */

@@ -53,4 +53,21 @@ class ColumnCacheTest {
         nothing.put(file, Kind.DICTIONARY, 1, "x", 0);
         assertThat(nothing.get(file, Kind.DICTIONARY, 1, String.class)).isNull();
     }
+
+    @Test
+    void scansDoNotEvictWhatIsKnownOfSplitTraces() {
+        ColumnCache cache = new ColumnCache(100_000);
+        cache.put(this, ColumnCache.Kind.SHARED_TRACES, 0, "shared", 5_000);
+        cache.put(this, ColumnCache.Kind.TRACE_FINGERPRINTS, 0, "fingerprints", 30_000);
+        for (int read = 0; read < 500; read++) {
+            cache.put(this, ColumnCache.Kind.STRUCTURE, read % 50, "structure", 5_000);
+            assertThat(cache.bytes()).isLessThanOrEqualTo(100_000);
+        }
+        assertThat(cache.evictions(ColumnCache.Kind.TRACE_FINGERPRINTS)).isZero();
+
+        cache.resize(10_000);
+
+        assertThat(cache.bytes()).isLessThanOrEqualTo(10_000);
+        assertThat(cache.evictions(ColumnCache.Kind.SHARED_TRACES)).isZero();
+    }
 }
