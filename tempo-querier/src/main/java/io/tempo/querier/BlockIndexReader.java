@@ -3,17 +3,25 @@ package io.tempo.querier;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.excerpt.Excerpt;
+import io.tempo.core.index.excerpt.ExcerptPart;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.parquet.ParquetFile;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
+import io.tempo.core.storage.Concurrently;
 import io.tempo.core.tasks.Warnings;
 
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * The index of one block, as a job reads it. An index that cannot be read only means a scan. For
@@ -21,6 +29,7 @@ import java.util.Optional;
  */
 final class BlockIndexReader {
 
+    private static final int CONCURRENT_READS = 8;
     private static final Warnings WARNINGS = new Warnings(BlockIndexReader.class);
 
     private final IndexStore indexes;
@@ -67,6 +76,32 @@ final class BlockIndexReader {
             }
             return Optional.empty();
         }
+    }
+
+    /** The excerpts of the block's row groups. */
+    List<Excerpt> excerpts(ReadGate gate) {
+        gate.beforeRead(0);
+        List<Excerpt> excerpts =
+                read(index -> Optional.of(ExcerptPart.list(index))).orElse(List.of());
+        gate.afterRead();
+        return excerpts;
+    }
+
+    /** The traces of some excerpts, by ascending row group; none if one cannot be read. */
+    List<ParquetFile> fetch(List<Excerpt> excerpts, ReadGate gate) {
+        gate.beforeRead(excerpts.stream().mapToLong(Excerpt::bytes).sum());
+        List<ParquetFile> copies =
+                read(index -> Optional.of(fetch(excerpts, index))).orElse(List.of());
+        gate.afterRead();
+        return copies;
+    }
+
+    private static List<ParquetFile> fetch(List<Excerpt> excerpts, IndexFile index)
+            throws IOException {
+        Map<Integer, ParquetFile> copies = new ConcurrentSkipListMap<>();
+        Concurrently.forEach(
+                excerpts, CONCURRENT_READS, one -> copies.put(one.rowGroup(), one.fetch(index)));
+        return List.copyOf(copies.values());
     }
 
     private Optional<IndexFile> open() throws IOException {

@@ -29,6 +29,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
     private Purpose purpose = Purpose.FETCH;
     private long reservedBytes;
     private long answerBytes;
+    private long keptBytes;
     private long fetchedBytes;
     private long decodedBytes;
     private long expectedBytes;
@@ -57,6 +58,12 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
         proceed();
     }
 
+    /** What was fetched so far stays reserved until the job ends. */
+    void keepFetched() {
+        keptBytes += fetchedBytes;
+        fetchedBytes = 0;
+    }
+
     /** Ends the work on a table or place: only the answer is kept. */
     void end() {
         needsProcessor = false;
@@ -64,7 +71,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
         fetchedBytes = 0;
         decodedBytes = 0;
         expectedBytes = 0;
-        reservedBytes = Math.min(reservedBytes, answerBytes);
+        reservedBytes = Math.min(reservedBytes, answerBytes + keptBytes);
         memory.force(reservedBytes);
     }
 
@@ -103,7 +110,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
 
     private long neededBytes() {
         long columns = Math.max(expectedBytes, (long) (COLUMN_FACTOR * decodedBytes));
-        return answerBytes + fetchedBytes + columns;
+        return answerBytes + keptBytes + fetchedBytes + columns;
     }
 
     private void grow() {

@@ -14,7 +14,6 @@ import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.split.Place;
 import io.tempo.core.split.SplitFinder;
-import io.tempo.core.split.TraceBatches;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
@@ -54,13 +53,13 @@ final class PartsRun {
         return result(new Answer.Ids(split(places, task.targets(), maxParts), Optional.empty()));
     }
 
-    /** Tells which of the traces of each share its place has. */
-    JobResult findParts(List<TraceBatches.Share> shares) {
+    /** Tells which of some traces each place has; both lists have the same order. */
+    JobResult findParts(List<Place> places, List<TraceIds> traces) {
         job.begin(Purpose.LOOKUP, PLACE_BYTES);
         List<TraceIds> found = new ArrayList<>();
-        for (TraceBatches.Share share : shares) {
+        for (int i = 0; i < places.size(); i++) {
             try {
-                found.add(share.place().among(share.traces()));
+                found.add(places.get(i).among(traces.get(i)));
             } catch (IOException | UncheckedIOException e) {
                 unreadable.add(e);
                 found.add(TraceIds.NONE);

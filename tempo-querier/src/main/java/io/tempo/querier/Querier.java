@@ -1,8 +1,11 @@
 package io.tempo.querier;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.recent.RecentPart;
+import io.tempo.core.split.PartSource;
 import io.tempo.core.split.Place;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -88,7 +91,7 @@ public final class Querier implements JobRunner {
                 Unreadable unreadable = new Unreadable();
                 PartsRun run = new PartsRun(running, unreadable);
                 yield task.equals(Task.FindSplit.PARTS)
-                        ? run.findParts(shares(all, running, unreadable))
+                        ? run.findParts(places(all, running, unreadable), tracesOf(all))
                         : run.findSplit(task, places(all, running, unreadable));
             }
             case Task.OfParts<?> task ->
@@ -113,11 +116,20 @@ public final class Querier implements JobRunner {
         return all.shares().stream().map(share -> place(share, control, unreadable)).toList();
     }
 
-    private List<TraceBatches.Share> shares(
-            Scope.Shares all, JobControl control, Unreadable unreadable) {
+    private static List<TraceIds> tracesOf(Scope.Shares all) {
+        return all.shares().stream().map(PlaceShare::traces).toList();
+    }
+
+    private List<TraceBatches.Share> shares(Scope.Shares all, JobControl control, TableRun run) {
         return TraceBatches.shares(
-                places(all, control, unreadable),
-                all.shares().stream().map(PlaceShare::traces).toList());
+                all.shares().stream().map(share -> source(share, control, run)).toList(),
+                tracesOf(all));
+    }
+
+    private PartSource source(PlaceShare share, JobControl control, TableRun run) {
+        return run.usesIndex() && share.place() instanceof Scope.StoredBlock(BlockMeta meta, _, _, _)
+                ? new ExcerptedPlace(store, meta, BlockIndexReader.ofStored(indexes, meta))
+                : place(share, control, run.unreadable());
     }
 
     private Place place(PlaceShare share, JobControl control, Unreadable unreadable) {
@@ -134,8 +146,8 @@ public final class Querier implements JobRunner {
     private void visit(TableRun run, Scope scope, JobControl control) {
         switch (scope) {
             case Scope.Shares all when all.isOneBlock() ->
-                    run.visit(shares(all, control, run.unreadable()).getFirst());
-            case Scope.Shares all -> run.join(shares(all, control, run.unreadable()));
+                    run.visit(shares(all, control, run).getFirst());
+            case Scope.Shares all -> run.join(shares(all, control, run));
             case Scope.Live live -> run.visit(live.part());
             case Scope.LocalBlock local -> run.visit(local);
             case Scope.StoredBlock stored -> visit(run, stored);

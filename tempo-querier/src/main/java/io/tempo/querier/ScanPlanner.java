@@ -3,6 +3,8 @@ package io.tempo.querier;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.ValueProbe;
+import io.tempo.core.index.excerpt.Excerpt;
 import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.rows.Filters;
@@ -13,6 +15,7 @@ import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpanRelations;
+import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.JobWork;
@@ -36,7 +39,8 @@ import java.util.stream.IntStream;
  * <ol>
  *   <li>The flat table answers, if it has all columns.
  *   <li>A few traces are read, if the flat table finds them for one of the query's filters, or the
- *       one column of an attribute with many values does, or the time range.
+ *       one column of an attribute with many values does, or the time range. They come from the
+ *       excerpt if it has them all.
  *   <li>The flat table answers, with the attributes that it lacks from the block.
  *   <li>The row group is scanned.
  * </ol>
@@ -65,6 +69,13 @@ final class ScanPlanner {
     record Flat(FlatScan scan, String step) implements Plan {}
 
     record Few(BitSet traces, String step) implements Plan {}
+
+    record Excerpted(Excerpt excerpt, BitSet traces) implements Plan {
+        @Override
+        public String step() {
+            return "narrowed by the flat table, read from the excerpt";
+        }
+    }
 
     record Scan(String step) implements Plan {}
 
@@ -116,8 +127,8 @@ final class ScanPlanner {
                                                     .stream())
                             .sorted(Comparator.comparingDouble(probe -> probe.scan.expectedRows()))
                             .toList();
-            Optional<Few> few =
-                    byFlatTable(index, probes, table)
+            Optional<Plan> few =
+                    byFlatTable(index, number, probes, table)
                             .or(() -> byAttribute(probes, table))
                             .or(() -> byTime(table));
             probes.forEach(probe -> stats.add(0, 0, probe.scan.bytesRead()));
@@ -140,13 +151,20 @@ final class ScanPlanner {
                 .isPresent();
     }
 
-    private Optional<Few> byFlatTable(
-            BlockIndexReader index, List<Probe> probes, TraceTable table) {
+    private Optional<Plan> byFlatTable(
+            BlockIndexReader index, int rowGroup, List<Probe> probes, TraceTable table) {
         for (Probe probe : probes) {
             if (probe.scan.expectedRows() <= MAX_PROBED_ROWS * table.traceCount()
                     && fetch(index, probe.scan)) {
                 BitSet traces = probe.scan.traces();
                 partTests.addFilter(probe.filter, table, traces);
+                for (Excerpt excerpt :
+                        traces.isEmpty() ? List.<Excerpt>of() : index.excerpts(job)) {
+                    if (excerpt.rowGroup() == rowGroup
+                            && traces.stream().allMatch(row -> excerpt.positionOf(row) >= 0)) {
+                        return Optional.of(new Excerpted(excerpt, traces));
+                    }
+                }
                 if (areFew(traces, table)) {
                     return Optional.of(new Few(traces, "narrowed by the flat table"));
                 }
@@ -164,15 +182,14 @@ final class ScanPlanner {
                                 FieldExpression.BinaryOperation(
                                         Operator operator,
                                         FieldExpression.Attribute field,
-                                        _,
+                                        FieldExpression value,
                                         _)
                         && operator == Operator.EQUAL
                         && probe.scan.substitutes().containsAll(PlanColumns.of(field))) {
-                    MatchingTraces test =
-                            MatchingTraces.of(Filters.plan(List.of(condition)).pipeline());
-                    table.readAhead(test.columns(table));
                     job.begin(Purpose.SCAN, 0);
-                    BitSet traces = test.find(table);
+                    BitSet traces =
+                            withText(field, value, table)
+                                    .orElseGet(() -> passing(condition, table));
                     partTests.addFilter(probe.filter, table, traces);
                     if (areFew(traces, table)) {
                         return Optional.of(new Few(traces, "narrowed by " + field.text()));
@@ -181,6 +198,21 @@ final class ScanPlanner {
             }
         }
         return Optional.empty();
+    }
+
+    /** Decodes only the pages that have the text. Empty if the value is none, or is frequent. */
+    private static Optional<BitSet> withText(
+            FieldExpression.Attribute field, FieldExpression value, TraceTable table) {
+        return value instanceof FieldExpression.Literal(Static.StringValue(String text), _)
+                        && !text.isEmpty()
+                ? table.tracesWith(PlanColumns.of(field), ValueProbe.equalTo(text))
+                : Optional.empty();
+    }
+
+    private static BitSet passing(FieldExpression condition, TraceTable table) {
+        MatchingTraces test = MatchingTraces.of(Filters.plan(List.of(condition)).pipeline());
+        table.readAhead(test.columns(table));
+        return test.find(table);
     }
 
     private Optional<Few> byTime(TraceTable table) {

@@ -4,12 +4,13 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.index.excerpt.Excerpt;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.Purpose;
-import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
@@ -39,7 +40,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
-import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /** The tables of one job, one after the other. For one thread. */
@@ -103,6 +103,10 @@ final class TableRun {
     /** As {@link TableVisitor#isPast}. */
     boolean isPast(long endNanos) {
         return visitor.isPast(endNanos);
+    }
+
+    boolean usesIndex() {
+        return task.usesIndex();
     }
 
     void visit(RecentPart part) {
@@ -174,8 +178,12 @@ final class TableRun {
                 }
                 case ScanPlanner.Few(BitSet traces, _) when traces.isEmpty() -> count(table);
                 case ScanPlanner.Few(BitSet traces, _) -> {
-                    return Optional.of(
-                            gate -> table(block, rowGroup, traces::get, gate));
+                    int[] rows = sampled(block, rowGroup, traces);
+                    return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
+                }
+                case ScanPlanner.Excerpted(Excerpt excerpt, BitSet traces) -> {
+                    int[] rows = sampled(block, rowGroup, traces);
+                    return Optional.of(gate -> table(block, index, excerpt, rows, gate));
                 }
                 case ScanPlanner.Scan _ -> {
                     return Optional.of(gate -> table(block, rowGroup, Stripes.ALL, gate));
@@ -191,27 +199,36 @@ final class TableRun {
     }
 
     /** The job's traces in some stripes of a row group; as {@link Opener}. */
-    private TraceTable table(BlockReader block, int rowGroup, Stripes stripes, ReadGate gate)
-            throws IOException {
+    private TraceTable table(BlockReader block, int rowGroup, Stripes stripes, ReadGate gate) {
         int from = stripes.fromRow(block.rows(rowGroup));
         int to = stripes.toRow(block.rows(rowGroup));
         if (subset.sample().isAll()) {
             return from == to ? null : block.table(rowGroup, from, to, gate);
         }
-        return table(block, rowGroup, row -> row >= from && row < to, gate);
+        BitSet rows = new BitSet();
+        rows.set(from, to);
+        return select(block.table(rowGroup, gate), sampled(block, rowGroup, rows));
     }
 
-    /** Likewise, in some rows. */
-    private TraceTable table(BlockReader block, int rowGroup, IntPredicate wanted, ReadGate gate)
-            throws IOException {
-        IntStream rows = IntStream.range(0, block.rows(rowGroup));
-        if (!subset.sample().isAll()) {
-            gate.beforeRead((long) TraceId.BYTES * block.rows(rowGroup));
-            TraceIds ids = block.traceIds(rowGroup);
-            gate.afterRead();
-            rows = Arrays.stream(subset.sample().rows(ids));
+    /** Some rows of a row group from its excerpt, or from the block if that cannot be read. */
+    private static TraceTable table(
+            BlockReader block, BlockIndexReader index, Excerpt excerpt, int[] rows, ReadGate gate) {
+        List<ParquetFile> copy = rows.length == 0 ? List.of() : index.fetch(List.of(excerpt), gate);
+        return copy.isEmpty()
+                ? select(block.table(excerpt.rowGroup(), gate), rows)
+                : block.table(copy.getFirst(), gate)
+                        .select(Arrays.stream(rows).map(excerpt::positionOf).toArray());
+    }
+
+    /** Those of some rows of a row group that are in the job's sample. */
+    private int[] sampled(BlockReader block, int rowGroup, BitSet rows) {
+        if (subset.sample().isAll()) {
+            return rows.stream().toArray();
         }
-        return select(block.table(rowGroup, gate), rows.filter(wanted));
+        long seed = block.meta().endNanos() + block.meta().size() + rowGroup;
+        return Arrays.stream(subset.sample().rows(block.rows(rowGroup), seed))
+                .filter(rows::get)
+                .toArray();
     }
 
     private TraceTable sampled(TraceTable live) {
@@ -219,11 +236,10 @@ final class TableRun {
         IntStream all = IntStream.range(0, live.traceCount());
         return sample.isAll()
                 ? live
-                : select(live, all.filter(trace -> sample.contains(live.traceId(trace))));
+                : select(live, all.filter(trace -> sample.contains(live.traceId(trace))).toArray());
     }
 
-    private static TraceTable select(TraceTable table, IntStream traces) {
-        int[] rows = traces.toArray();
+    private static TraceTable select(TraceTable table, int[] rows) {
         return rows.length == 0 ? null : table.select(rows);
     }
 
@@ -237,13 +253,17 @@ final class TableRun {
         wanted.forEach(this::visit);
         visitor.skip(TraceIds.NONE);
         TraceIds drawn = split.filter(subset.sample()::contains);
-        join(places.stream().map(place -> new TraceBatches.Share(place, drawn)).toList());
+        join(
+                TraceBatches.shares(
+                        places,
+                        byPart.stream().map(own -> own.filter(drawn::contains)).toList()));
     }
 
     /** Looks at the parts of some traces as a block has them. */
     void visit(TraceBatches.Share share) {
         try {
             Deque<TraceTable> unread = new ArrayDeque<>(share.place().parts(share.traces(), job).orElseThrow());
+            job.keepFetched();
             while (!unread.isEmpty()) {
                 TraceTable table = unread.remove();
                 scan(_ -> table);
@@ -301,17 +321,17 @@ final class TableRun {
             if (table == null) {
                 return List.of();
             }
-            Optional<BitSet> few = candidates(table);
-            if (few.isPresent() && few.get().isEmpty()) {
+            Optional<int[]> few = candidates(table).map(traces -> traces.stream().toArray());
+            if (few.isPresent() && few.get().length == 0) {
                 stats.add(table.traceCount(), 0, table.bytesRead());
                 count(table);
                 return List.of();
             }
-            table = few.isPresent() ? select(table, few.get().stream()) : table;
+            table = few.isPresent() ? select(table, few.get()) : table;
             long bytes = table.memoryBytes(visitor.needsAttributes());
             int parts = Math.min(scheduler.parts(bytes, visitor.dependsOnParts()), table.traceCount());
             if (mayDivide && parts > 1) {
-                Opener narrowed = gate -> select(opener.open(gate), few.orElseThrow().stream());
+                Opener narrowed = gate -> select(opener.open(gate), few.orElseThrow());
                 return divided(few.isEmpty() ? opener : narrowed, parts);
             }
             if (!table.isRemote() || visitor.readAhead(table)) {

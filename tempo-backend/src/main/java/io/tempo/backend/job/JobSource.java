@@ -1,7 +1,10 @@
 package io.tempo.backend.job;
 
+import io.tempo.core.block.BlockMeta;
+
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -26,6 +29,16 @@ public interface JobSource {
      */
     default Optional<BlockJob> nextIndexJob(String worker) throws IOException {
         return Optional.empty();
+    }
+
+    /**
+     * The live blocks that are most likely to share traces with a block, which need not be
+     * published.
+     *
+     * @throws IOException if the scheduler is unreachable, or of version 0.5 or earlier
+     */
+    default List<BlockMeta> neighbours(BlockMeta block) throws IOException {
+        return List.of();
     }
 
     /** Whether an idle worker should ask now rather than wait; answers without blocking. */

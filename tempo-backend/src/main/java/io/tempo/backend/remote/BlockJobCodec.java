@@ -45,7 +45,7 @@ final class BlockJobCodec {
 
     private static BlockRewrite.Builder withOthers(
             List<BlockMeta> others, BlockRewrite.Builder rewrite) {
-        others.forEach(other -> rewrite.addOthers(ByteString.copyFrom(BlockMetaJson.write(other))));
+        others.forEach(other -> rewrite.addOthers(json(other)));
         return rewrite;
     }
 
@@ -53,7 +53,7 @@ final class BlockJobCodec {
         BlockRewrite.Builder rewrite = BlockRewrite.newBuilder().setOutput(job.output().toString());
         CompactionDetail.Builder ids = CompactionDetail.newBuilder();
         for (BlockMeta input : job.inputs()) {
-            rewrite.addInputs(ByteString.copyFrom(BlockMetaJson.write(input)));
+            rewrite.addInputs(json(input));
             ids.addInput(input.blockId().toString());
         }
         switch (job.operation()) {
@@ -145,8 +145,11 @@ final class BlockJobCodec {
                 : new BlockJob.Drop(traces, others);
     }
 
-    private static List<BlockMeta> metas(List<ByteString> encoded, String place)
-            throws IOException {
+    static ByteString json(BlockMeta meta) {
+        return ByteString.copyFrom(BlockMetaJson.write(meta));
+    }
+
+    static List<BlockMeta> metas(List<ByteString> encoded, String place) throws IOException {
         List<BlockMeta> metas = new ArrayList<>();
         for (ByteString meta : encoded) {
             metas.add(BlockMetaJson.read(meta.toByteArray(), place));
@@ -239,7 +242,7 @@ final class BlockJobCodec {
             case BlockJobResult.Rewritten(BlockMeta block) -> {
                 UpdateJobStatusRequest.Builder done = update(job, JobStatus.JOB_STATUS_SUCCEEDED);
                 if (block != null) {
-                    done.setBlock(ByteString.copyFrom(BlockMetaJson.write(block)));
+                    done.setBlock(json(block));
                     done.getCompactionBuilder().addOutput(block.blockId().toString());
                 }
                 yield done.build();

@@ -8,9 +8,11 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.auth.InternalToken;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.tempopb.BackendSchedulerGrpc.BackendSchedulerBlockingStub;
+import io.tempo.core.tempopb.NeighboursRequest;
 import io.tempo.core.tempopb.NextJobRequest;
 import io.tempo.core.tempopb.NextJobResponse;
 import io.tempo.core.tempopb.UpdateJobStatusRequest;
@@ -117,6 +119,15 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
             // The type tells the worker that the call succeeded, but the job is unusable.
             throw (IOException) new ProtocolException(e.getMessage()).initCause(e);
         }
+    }
+
+    @Override
+    public List<BlockMeta> neighbours(BlockMeta block) throws IOException {
+        NeighboursRequest request =
+                NeighboursRequest.newBuilder().setBlock(BlockJobCodec.json(block)).build();
+        return BlockJobCodec.metas(
+                call(scheduler -> scheduler.neighbours(request)).getBlocksList(),
+                "a neighbour of block " + block.blockId());
     }
 
     @Override

@@ -10,9 +10,13 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.JobSource;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.server.Access;
 import io.tempo.core.tempopb.BackendSchedulerGrpc;
 import io.tempo.core.tempopb.JobStatus;
+import io.tempo.core.tempopb.NeighboursRequest;
+import io.tempo.core.tempopb.NeighboursResponse;
 import io.tempo.core.tempopb.NextJobRequest;
 import io.tempo.core.tempopb.NextJobResponse;
 import io.tempo.core.tempopb.UpdateJobStatusRequest;
@@ -55,6 +59,9 @@ public final class SchedulerServer {
                         .addMethod(
                                 BackendSchedulerGrpc.getUpdateJobMethod(),
                                 ServerCalls.asyncUnaryCall(calls::updateJob))
+                        .addMethod(
+                                BackendSchedulerGrpc.getNeighboursMethod(),
+                                ServerCalls.asyncUnaryCall(calls::neighbours))
                         .build();
         server.service(
                 GrpcService.builder()
@@ -103,6 +110,22 @@ public final class SchedulerServer {
                                     ? jobs.isWanted(job)
                                     : jobs.report(job, BlockJobCodec.decode(request));
                     return UpdateJobStatusResponse.newBuilder().setSuccess(success).build();
+                });
+    }
+
+    private void neighbours(NeighboursRequest request, StreamObserver<NeighboursResponse> worker) {
+        answer(
+                worker,
+                () -> {
+                    BlockMeta block =
+                            BlockMetaJson.read(
+                                    request.getBlock().toByteArray(), "a worker's block");
+                    return NeighboursResponse.newBuilder()
+                            .addAllBlocks(
+                                    jobs.neighbours(block).stream()
+                                            .map(BlockJobCodec::json)
+                                            .toList())
+                            .build();
                 });
     }
 

@@ -16,8 +16,11 @@ import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.FinishedJobs;
 import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.PlainText;
+import io.tempo.core.split.Neighbours;
 import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.LeaseLostException;
 import io.tempo.core.storage.lease.SharedState;
@@ -313,6 +316,11 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         ActiveScheduler now = active;
         return now != null
                 && now.ledger().state().openRedactions().stream().anyMatch(r -> r.hidden() == null);
+    }
+
+    @Override
+    public List<BlockMeta> neighbours(BlockMeta block) {
+        return Neighbours.of(block, context.blocks().blocks(new TenantId(block.tenantId())).live());
     }
 
     @Override

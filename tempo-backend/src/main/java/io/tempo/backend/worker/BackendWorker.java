@@ -205,7 +205,7 @@ public final class BackendWorker implements AutoCloseable {
             BlockJobResult result = indexes ? indexer.run(job, jobs) : rewriter.run(job);
             if (result instanceof BlockJobResult.Rewritten(BlockMeta block) && block != null) {
                 memory.set(indexer.heapBytes());
-                indexer.indexNewBlock(block);
+                indexer.indexNewBlock(block, jobs);
             }
             return result;
         } finally {

@@ -8,7 +8,10 @@ import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.excerpt.ExcerptPart;
 import io.tempo.core.index.search.Omissions;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.split.Neighbours;
 import io.tempo.core.tasks.Warnings;
 
 import org.slf4j.Logger;
@@ -27,6 +30,12 @@ import java.util.function.BooleanSupplier;
 public final class BlockIndexer {
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockIndexer.class);
+
+    /** Queries read the traces of a smaller block about as fast without excerpts. */
+    private static final long LEAST_EXCERPTED_BYTES = 8 << 20;
+
+    /** Heap for a part of a split trace while these are found. */
+    private static final int PART_BYTES = 128;
 
     private final IndexStore store;
     private final long memoryBytes;
@@ -70,7 +79,7 @@ public final class BlockIndexer {
         String problem = "";
         for (List<BlockMeta> blocks : files) {
             try {
-                IndexEntry file = write(job, blocks, cancelled);
+                IndexEntry file = write(job, blocks, scheduler, cancelled);
                 made.add(file);
                 (file.isDayFile() ? dayFiles : blockIndexes).increment();
                 if (!file.isDayFile()) {
@@ -107,20 +116,46 @@ public final class BlockIndexer {
         }
     }
 
-    private IndexEntry write(BlockJob job, List<BlockMeta> blocks, BooleanSupplier cancelled)
+    private IndexEntry write(
+            BlockJob job, List<BlockMeta> blocks, JobSource scheduler, BooleanSupplier cancelled)
             throws IOException {
         if (job.operation() instanceof BlockJob.IndexDay day) {
             return store.writeDayFile(job.tenant(), day.day(), blocks, memoryBytes, cancelled);
         }
-        Optional<IndexEntry> early = store.verifiedEarlyIndex(blocks.getFirst());
+        BlockMeta block = blocks.getFirst();
+        Optional<IndexEntry> early = store.verifiedEarlyIndex(block);
         return early.isPresent()
                 ? early.get()
-                : store.writeBlockIndex(blocks.getFirst(), memoryBytes, cancelled);
+                : store.writeBlockIndex(block, excerpts(block, scheduler), memoryBytes, cancelled);
     }
 
     /** Indexes the output of a merge before it replaces its inputs, which have indexes too. */
-    void indexNewBlock(BlockMeta block) {
-        store.indexNewBlock(block, memoryBytes);
+    void indexNewBlock(BlockMeta block, JobSource scheduler) {
+        store.indexNewBlock(block, () -> excerpts(block, scheduler), memoryBytes);
+    }
+
+    /** The neighbours are asked for only now: the later ones were written during the merge. */
+    private Optional<ExcerptPart> excerpts(BlockMeta block, JobSource scheduler) {
+        if (block.size() < LEAST_EXCERPTED_BYTES) {
+            return Optional.empty();
+        }
+        TraceIds split = TraceIds.NONE;
+        try {
+            split =
+                    Neighbours.sharedTraces(
+                            store.blocks(),
+                            block,
+                            scheduler.neighbours(block),
+                            memoryBytes / PART_BYTES);
+        } catch (IOException e) {
+            warnings.warn(
+                    "neighbours",
+                    "Cannot find the split traces of block {}, queries that join them will be"
+                        + " slower: {}",
+                    block.blockId(),
+                    e.getMessage());
+        }
+        return Optional.of(new ExcerptPart(split));
     }
 
     /**

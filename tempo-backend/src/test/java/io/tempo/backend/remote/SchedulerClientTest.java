@@ -63,6 +63,11 @@ class SchedulerClientTest {
         }
 
         @Override
+        public List<BlockMeta> neighbours(BlockMeta block) {
+            return List.of(meta(3), block);
+        }
+
+        @Override
         public boolean isWanted(UUID job) {
             return next.isPresent() && next.get().id().equals(job);
         }
@@ -91,6 +96,11 @@ class SchedulerClientTest {
     void stop() {
         client.close();
         server.stop().join();
+    }
+
+    @Test
+    void carriesTheNeighboursOfABlock() throws IOException {
+        assertThat(client.neighbours(meta(1))).containsExactly(meta(3), meta(1));
     }
 
     @Test

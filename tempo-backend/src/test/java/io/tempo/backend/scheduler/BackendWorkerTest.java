@@ -8,21 +8,30 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.worker.BackendWorker;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
+import io.tempo.core.index.excerpt.Excerpt;
+import io.tempo.core.index.excerpt.ExcerptPart;
+import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 
 class BackendWorkerTest {
 
@@ -85,6 +94,42 @@ class BackendWorkerTest {
         }
         assertThat(reports).hasValue(3);
         assertThat(world.spans()).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void theIndexOfALargeMergedBlockHasAnExcerptOfItsSplitTraces() throws IOException {
+        Random random = new Random(1);
+        Instant old = world.clock.instant().minus(Duration.ofHours(3));
+        for (int block = 0; block < 2; block++) {
+            TestSpans spans = new TestSpans();
+            for (int trace = 1; trace <= 30_000; trace++) {
+                spans.begin(30_000L * block + trace, random.nextLong(), 0)
+                        .time(old.getEpochSecond() * 1_000_000_000L, 1)
+                        .attribute(
+                                "token",
+                                HexFormat.of()
+                                        .formatHex(new BigInteger(1200, random).toByteArray()))
+                        .end();
+            }
+            world.write(Simulation.TENANT, new UUID(7, block), spans.columns());
+        }
+        BlockMeta late = world.block(old.plus(Duration.ofHours(1)), 10, 50);
+        server.turn();
+
+        try (BackendWorker worker = worker(server.scheduler, Duration.ZERO)) {
+            worker.start();
+            Eventually.until("the large blocks are merged", () -> world.live().size() == 2);
+        }
+
+        BlockMeta merged =
+                world.live().stream()
+                        .filter(one -> !one.blockId().equals(late.blockId()))
+                        .findFirst()
+                        .orElseThrow();
+        IndexFile index = server.indexes.open(server.indexes.earlyIndex(merged).orElseThrow());
+        Excerpt excerpt = ExcerptPart.list(index).getFirst();
+        assertThat(IntStream.range(0, 60_000).filter(row -> excerpt.positionOf(row) >= 0))
+                .containsExactly(1, 5);
     }
 
     @Test

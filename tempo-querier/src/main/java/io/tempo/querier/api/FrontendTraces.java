@@ -10,6 +10,7 @@ import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.TraceSource;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.Explanation;
+import io.tempo.querier.frontend.KnownSplits;
 import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryContext;
@@ -36,6 +37,7 @@ record FrontendTraces(
         QueryFrontendConfig config,
         Caller caller,
         Instant now,
+        KnownSplits splits,
         long maxAnswerBytes)
         implements TraceSource {
 
@@ -50,12 +52,13 @@ record FrontendTraces(
                 api.config(),
                 caller,
                 api.clock().instant(),
+                new KnownSplits(),
                 api.frontend().maxAnswerBytes() / SEARCHES_PER_REQUEST);
     }
 
     /** For a request that holds only one answer at a time. */
     FrontendTraces withWholeBudget() {
-        return new FrontendTraces(frontend, config, caller, now, frontend.maxAnswerBytes());
+        return new FrontendTraces(frontend, config, caller, now, splits, frontend.maxAnswerBytes());
     }
 
     /** The newest traces of a search, with the time range and time-out of a metrics query. */
@@ -70,7 +73,10 @@ record FrontendTraces(
     @Override
     public SampleAnswer sample(Search search, SampleExtent extent) throws InterruptedException {
         return frontend.sample(
-                context(search), task(search, window(search.selection()).endNanos()), extent);
+                context(search),
+                task(search, window(search.selection()).endNanos()),
+                extent,
+                splits);
     }
 
     @Override

@@ -85,10 +85,12 @@ public final class QueryFrontend {
      * A sample of the traces that match, from only as much of the stored data as it takes.
      *
      * @param task a search in {@link TraceOrder#RANDOM} order
+     * @param known the same for all samples of one request
      */
-    public SampleAnswer sample(QueryContext query, SearchTask task, SampleExtent extent)
+    public SampleAnswer sample(
+            QueryContext query, SearchTask task, SampleExtent extent, KnownSplits known)
             throws InterruptedException {
-        return answer(query, session -> new SampleRun(session, task, extent).draw());
+        return answer(query, session -> new SampleRun(session, task, extent).draw(known));
     }
 
     /** The series of a metrics query. */

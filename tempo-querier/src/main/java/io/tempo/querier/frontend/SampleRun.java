@@ -63,7 +63,7 @@ final class SampleRun {
         this.extent = extent;
     }
 
-    SampleAnswer draw() throws InterruptedException {
+    SampleAnswer draw(KnownSplits known) throws InterruptedException {
         BlockSelection selection = session.select(task);
         // Any part of a trace tells whether it has a threshold, and indexes know where none has.
         boolean isProbe = task.probesSampling();
@@ -71,7 +71,7 @@ final class SampleRun {
             selection.exclude(new Condition.HasThreshold());
         }
         SplitTraces split = new SplitTraces(session, task, _ -> isProbe);
-        split.findAll();
+        split.findAll(known);
         List<PlannedJob> scans =
                 session.newestFirst(task, selection, 1).stream().flatMap(split::without).toList();
         int wanted = task.limits().traces();
@@ -83,7 +83,7 @@ final class SampleRun {
                 && top.size() < ENOUGH * wanted / (share < USUAL_BYTES / bytes ? 1 : LEAST_PART)) {
             SampleRange range =
                     new SampleRange(share, Math.min(extent.maxShare(), next > 0.5 ? 1 : next));
-            List<PlannedJob> jobs = new ArrayList<>(split.joins(_ -> range));
+            List<PlannedJob> jobs = new ArrayList<>(split.joins(range));
             jobs.addAll(within(range, scans));
             session.run(
                     jobs,

@@ -79,8 +79,8 @@ final class SeriesMerger implements Merger {
     private List<PlannedJob> withJoins(List<PlannedJob> scans, Predicate<BlockMeta> answered)
             throws InterruptedException {
         SplitTraces split = new SplitTraces(session, task);
-        List<PlannedJob> ofAll = split.findAll();
-        List<PlannedJob> joins = task.subset().isAll() ? ofAll : split.joins(_ -> task.subset());
+        split.findAll();
+        List<PlannedJob> joins = split.joins(task.subset());
         session.runInOrder(
                 split.partsIn(answered),
                 (_, result) -> all.subtract(task.answerOf(result).series()));

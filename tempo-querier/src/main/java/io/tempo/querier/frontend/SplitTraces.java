@@ -17,14 +17,16 @@ import io.tempo.querier.job.TraceSubset;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -89,9 +91,27 @@ final class SplitTraces {
         return pending.isEmpty();
     }
 
-    /** Finds all split traces; returns the jobs that judge them. */
-    List<PlannedJob> findAll() throws InterruptedException {
-        return findMore(Integer.MAX_VALUE, _ -> true);
+    /** Finds all split traces, for {@link #joins}. */
+    void findAll() throws InterruptedException {
+        find(Integer.MAX_VALUE, _ -> true);
+    }
+
+    /** Likewise, unless an earlier query of the same request has found them. */
+    void findAll(KnownSplits known) throws InterruptedException {
+        if (isComplete()) {
+            return;
+        }
+        Optional<List<PlaceShare>> parts = known.get(reachable, unknown);
+        if (parts.isPresent()) {
+            pending.clear();
+            unknown.clear();
+            add(parts.get(), new HashMap<>());
+            return;
+        }
+        findAll();
+        if (session.work().unreadable().isEmpty()) {
+            known.set(reachable, compared, found.values());
+        }
     }
 
     /**
@@ -100,6 +120,12 @@ final class SplitTraces {
      * @param needed whether traces of a job's time can still change the answer
      */
     List<PlannedJob> findMore(int count, Predicate<PlannedJob> needed) throws InterruptedException {
+        return JoinPlanner.plan(task, find(count, needed));
+    }
+
+    /** Returns the parts that were not known before. */
+    private Collection<PlaceShare> find(int count, Predicate<PlannedJob> needed)
+            throws InterruptedException {
         List<PlannedJob> jobs = new ArrayList<>();
         while (jobs.size() < count && !pending.isEmpty()) {
             PlannedJob job = pending.remove();
@@ -137,7 +163,7 @@ final class SplitTraces {
                     ChainLookup.follow(session, edge.getValue(), reachable.stream(), edge.getKey()),
                     fresh);
         }
-        return JoinPlanner.plan(task, fresh.values());
+        return fresh.values();
     }
 
     private void add(List<PlaceShare> shares, Map<Object, PlaceShare> fresh) {
@@ -168,27 +194,33 @@ final class SplitTraces {
     }
 
     /**
-     * The jobs that judge a sample of the traces found so far; each is drawn as in its oldest
-     * place.
+     * The jobs that judge a sample of the traces found so far; each is drawn in its oldest place.
      */
-    List<PlannedJob> joins(Function<PlaceShare, SampleRange> sample) {
-        TraceIds all = TraceIds.union(found.values().stream().map(PlaceShare::traces).toList());
-        BitSet taken = new BitSet();
-        List<TraceIds> byPlace = new ArrayList<>();
-        for (PlaceShare share :
+    List<PlannedJob> joins(SampleRange sample) {
+        if (sample.isAll()) {
+            return JoinPlanner.plan(task, found.values());
+        }
+        List<PlaceShare> oldestFirst =
                 found.values().stream()
                         .sorted(Comparator.comparingLong(one -> one.times().max()))
-                        .toList()) {
-            TraceIds own = share.traces().filter(id -> !taken.get(all.indexOf(id)));
-            own.stream().mapToInt(all::indexOf).forEach(taken::set);
-            byPlace.add(sample.apply(share).among(own));
+                        .toList();
+        List<TraceIds> byPlace =
+                oldestFirst.stream().map(share -> sample.among(share.traces())).toList();
+        TraceIds candidates = TraceIds.union(byPlace);
+        BitSet seen = new BitSet();
+        BitSet drawn = new BitSet();
+        List<PlaceShare> shares = new ArrayList<>();
+        for (int i = 0; i < oldestFirst.size(); i++) {
+            PlaceShare share = oldestFirst.get(i);
+            TraceIds own = share.traces().filter(candidates::contains);
+            byPlace.get(i).stream()
+                    .mapToInt(candidates::indexOf)
+                    .filter(trace -> !seen.get(trace))
+                    .forEach(drawn::set);
+            own.stream().mapToInt(candidates::indexOf).forEach(seen::set);
+            shares.add(share.with(own.filter(id -> drawn.get(candidates.indexOf(id)))));
         }
-        TraceIds drawn = TraceIds.union(byPlace);
-        return JoinPlanner.plan(
-                task,
-                found.values().stream()
-                        .map(share -> share.with(share.traces().filter(drawn::contains)))
-                        .toList());
+        return JoinPlanner.plan(task, shares);
     }
 
     /** The jobs that judge the parts in some blocks as if each were a whole trace. */

@@ -61,7 +61,8 @@ public record PlaceShare(TenantId tenant, Scope place, Bounds times, TraceIds tr
                     case Scope.StoredBlock stored -> stored.meta().blockId();
                     case Scope.LocalBlock local -> local.part().blockId();
                     case Scope.Partitions partitions -> partitions.numbers();
-                    case Scope.Live _, Scope.Places _, Scope.Shares _ -> scope;
+                    case Scope.Live live -> live.part().blockId();
+                    case Scope.Places _, Scope.Shares _ -> scope;
                 });
     }
 

@@ -68,14 +68,14 @@ public record SampleRange(double from, double to) {
         return lot >= from && lot < to;
     }
 
-    /** The rows of the sample in a row group with these ids, ascending. */
-    public int[] rows(TraceIds ids) {
-        int rows = ids.size();
-        if (rows == 0) {
-            return new int[0];
-        }
+    /**
+     * The rows of the sample among so many, ascending.
+     *
+     * @param seed any number that differs between row groups
+     */
+    public int[] rows(int rows, long seed) {
         // The fraction of the offset rounds the size of the sample up or down without bias.
-        double offset = hashedLot(ids.get(0)) * rows;
+        double offset = fraction(Hashing.murmur3_128().hashLong(seed).asLong()) * rows;
         int bits =
                 IntMath.log2(
                         Math.max(MIN_RUNS, Math.ceilDiv(rows, MAX_RUN_ROWS)), RoundingMode.CEILING);
@@ -96,7 +96,8 @@ public record SampleRange(double from, double to) {
 
     /** Those of some traces that are in the sample, as if they were a row group. */
     public TraceIds among(TraceIds ids) {
-        return TraceIds.of(Arrays.stream(rows(ids)).mapToObj(ids::get).toList());
+        long seed = ids.isEmpty() ? 0 : ids.last().high() ^ ids.last().low();
+        return TraceIds.of(Arrays.stream(rows(ids.size(), seed)).mapToObj(ids::get).toList());
     }
 
     private static double fraction(long unsigned) {

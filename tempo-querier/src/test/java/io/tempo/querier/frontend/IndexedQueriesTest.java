@@ -178,7 +178,11 @@ final class IndexedQueriesTest {
         try (IndexKit.Server server = kit.server()) {
             assertThat(
                             server.frontend
-                                    .sample(FrontendKit.query(), probe, new SampleExtent(0, 1, 0))
+                                    .sample(
+                                            FrontendKit.query(),
+                                            probe,
+                                            new SampleExtent(0, 1, 0),
+                                            new KnownSplits())
                                     .traces())
                     .extracting(drawn -> drawn.trace().details().adjustedCount())
                     .containsExactly(4.0);

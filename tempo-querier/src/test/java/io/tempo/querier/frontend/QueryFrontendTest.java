@@ -99,7 +99,8 @@ final class QueryFrontendTest {
                         SampleAnswer sample =
                                 kit.frontend.sample(
                                         FrontendKit.query(), FrontendKit.search(all, 1000),
-                                        new SampleExtent(0, share, 0));
+                                        new SampleExtent(0, share, 0),
+                                        new KnownSplits());
                         assertThat(sample.dataShare()).isEqualTo(share);
                         assertThat((double) sample.traces().size() / FrontendKit.TRACES)
                                 .isBetween(share - 0.2, share + 0.2);

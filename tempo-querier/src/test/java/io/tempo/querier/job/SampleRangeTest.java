@@ -48,23 +48,19 @@ class SampleRangeTest {
                                 .mapToObj(n -> id(n % 2 == 0 ? even : odd, n))
                                 .toList());
         int[] counts = new int[4];
-        for (int row : TENTH.rows(ids)) {
+        for (int row : TENTH.rows(TRACES, 1)) {
             int number = (int) ids.get(row).low();
             counts[number % 2 + (number < TRACES / 2 ? 0 : 2)]++;
         }
 
         assertThat(Arrays.stream(counts)).allMatch(count -> Math.abs(count - TRACES / 40) < 120);
-        assertThat(new SampleRange(0.1, 1).rows(ids)).hasSize(TRACES - Arrays.stream(counts).sum());
+        assertThat(new SampleRange(0.1, 1).rows(TRACES, 1))
+                .hasSize(TRACES - Arrays.stream(counts).sum());
     }
 
     @Test
     void aSampleIsRunsOfNeighbouringRows() {
-        int[] rows =
-                TENTH.rows(
-                        TraceIds.of(
-                                IntStream.range(0, TRACES)
-                                        .mapToObj(n -> id("random", n))
-                                        .toList()));
+        int[] rows = TENTH.rows(TRACES, 1);
         assertThat(IntStream.range(1, rows.length).filter(i -> rows[i] != rows[i - 1] + 1).count())
                 .isLessThan(rows.length / 32);
     }
@@ -73,12 +69,7 @@ class SampleRangeTest {
     void eachRowOfASmallBlockHasTheSameChance() {
         int[] drawn = new int[7];
         for (int block = 0; block < 5000; block++) {
-            for (int row :
-                    TENTH.rows(
-                            TraceIds.of(
-                                    IntStream.range(0, drawn.length)
-                                            .mapToObj(n -> id("time", n))
-                                            .toList()))) {
+            for (int row : TENTH.rows(drawn.length, block)) {
                 drawn[row]++;
             }
         }

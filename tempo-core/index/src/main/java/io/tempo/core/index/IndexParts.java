@@ -4,6 +4,7 @@ import com.google.common.io.Closer;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
+import io.tempo.core.index.excerpt.ExcerptPart;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexPart;
@@ -18,8 +19,10 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /** Writes index files with all their parts. */
 final class IndexParts {
@@ -36,7 +39,11 @@ final class IndexParts {
 
     /** Writes the index of a block; returns its size. Reads one row group at a time. */
     static long writeBlock(
-            BlockReader block, OutputStream out, long memoryBytes, BooleanSupplier cancelled)
+            BlockReader block,
+            Optional<ExcerptPart> excerpts,
+            OutputStream out,
+            long memoryBytes,
+            BooleanSupplier cancelled)
             throws IOException {
         BlockMeta meta = block.meta();
         int rowGroups = block.rowGroupCount();
@@ -47,7 +54,9 @@ final class IndexParts {
         }
         // Two parts have large builders.
         List<IndexPart.Builder> builders =
-                ALL.stream().map(part -> part.builder(block, memoryBytes / 2)).toList();
+                Stream.concat(ALL.stream(), excerpts.stream())
+                        .map(part -> part.builder(block, memoryBytes / 2))
+                        .toList();
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
         IndexWriter writer = new IndexWriter(out, (long) (SHARE_OF_BLOCK * blockBytes), cancelled);
         try (Closer closer = Closer.create()) {

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.SpooledSource;
+import io.tempo.core.index.excerpt.ExcerptPart;
 import io.tempo.core.index.file.DamagedIndexException;
 import io.tempo.core.index.file.IndexCache;
 import io.tempo.core.index.file.IndexFile;
@@ -41,6 +42,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The index files of an object store. Thread-safe.
@@ -112,6 +114,11 @@ public final class IndexStore {
         return new IndexStore(local.store(), 256 << 10);
     }
 
+    /** The blocks that are indexed. */
+    public BlockStore blocks() {
+        return blocks;
+    }
+
     /** Sets the bytes that the cache may take now, and evicts what exceeds them. */
     public void resizeCache(long maxBytes) {
         cache.resize(maxBytes);
@@ -152,9 +159,16 @@ public final class IndexStore {
      * only logged: the block is then scanned until it is merged, or a backend-worker indexes it.
      */
     public void indexNewBlock(BlockMeta meta, long memoryBytes) {
+        indexNewBlock(meta, Optional::empty, memoryBytes);
+    }
+
+    /** Likewise; asks for the block's excerpts only if it is indexed. */
+    public void indexNewBlock(
+            BlockMeta meta, Supplier<Optional<ExcerptPart>> excerpts, long memoryBytes) {
         try {
             if (isIndexedEarly(meta)) {
-                writeBlockIndex(meta, memoryBytes, Thread.currentThread()::isInterrupted);
+                writeBlockIndex(
+                        meta, excerpts.get(), memoryBytes, Thread.currentThread()::isInterrupted);
             }
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             if (!Thread.currentThread().isInterrupted()) {
@@ -176,12 +190,22 @@ public final class IndexStore {
      */
     public IndexEntry writeBlockIndex(BlockMeta meta, long memoryBytes, BooleanSupplier cancelled)
             throws IOException {
+        return writeBlockIndex(meta, Optional.empty(), memoryBytes, cancelled);
+    }
+
+    /** Likewise, possibly with excerpts. */
+    public IndexEntry writeBlockIndex(
+            BlockMeta meta,
+            Optional<ExcerptPart> excerpts,
+            long memoryBytes,
+            BooleanSupplier cancelled)
+            throws IOException {
         String key = blockKey(meta.tenantId(), meta.blockId());
         try (SpooledSource source = new SpooledSource(blocks.source(meta));
                 ObjectOutput out = objects.create(key)) {
             // A cache of its own, so that indexing does not evict what queries need.
             BlockReader block = BlockReader.open(meta, source, new ColumnCache(memoryBytes / 4));
-            long size = IndexParts.writeBlock(block, out, memoryBytes * 3 / 4, cancelled);
+            long size = IndexParts.writeBlock(block, excerpts, out, memoryBytes * 3 / 4, cancelled);
             commit(out, cancelled);
             cache.forget(Set.of(key));
             return new IndexEntry(key, size, List.of(meta.blockId()));

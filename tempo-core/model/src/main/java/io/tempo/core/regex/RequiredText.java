@@ -20,6 +20,11 @@ public sealed interface RequiredText {
         return new RequiredTextScanner(pattern).pattern();
     }
 
+    /** A text that is not empty. */
+    static RequiredText literal(String text) {
+        return new Literal(text, false);
+    }
+
     /** A text of ASCII characters, in either case; the Turkish İ and ı count as i. */
     static RequiredText ignoringCase(String text) {
         RequiredText ascii = new Literal(text, true);

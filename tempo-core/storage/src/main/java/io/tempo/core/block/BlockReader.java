@@ -165,6 +165,11 @@ public final class BlockReader {
         return new BlockTraceTable(range(file.share(gate), rowGroup, fromRow, toRow));
     }
 
+    /** The traces of a {@link RowCopy} of some of its rows; for one thread. */
+    public TraceTable table(ParquetFile copy, ReadGate gate) {
+        return new BlockTraceTable(range(copy.share(gate), 0, 0, copy.rows(0)));
+    }
+
     /**
      * A trace with everything that is stored of it; null if the block does not have it.
      *

@@ -55,8 +55,9 @@ final class ProbedLeaves {
                 default -> throw new IllegalArgumentException(column + " has no text");
             }
         }
-        // A filter on one attribute tests each string of a dictionary only once, too.
-        if (columns.stream().noneMatch(TableColumn.AllAttributes.class::isInstance)
+        // A pattern on one attribute tests each string of a dictionary only once, too.
+        if (!probe.isExact()
+                && columns.stream().noneMatch(TableColumn.AllAttributes.class::isInstance)
                 && leaves.stream().allMatch(this::hasDictionary)) {
             return Optional.empty();
         }
@@ -124,7 +125,7 @@ final class ProbedLeaves {
         } else if (hasDictionary(leaf)) {
             searchDictionary(leaf);
         } else {
-            searchPages(leaf);
+            searchPages(leaf, new BitSet());
         }
     }
 
@@ -147,14 +148,21 @@ final class ProbedLeaves {
     private void searchDictionary(int leaf) throws IOException {
         ByteStrings dictionary = rows.dictionary(leaf);
         if (probe.text().mayMatch(dictionary.bytes(), 0, dictionary.offset(dictionary.size()))) {
-            searchTexts(leaf, 0, rows.rows());
+            BitSet wanted = new BitSet();
+            for (int id = 0; id < dictionary.size(); id++) {
+                wanted.set(id, probe.mayMatch(dictionary, id));
+            }
+            if (!wanted.isEmpty()) {
+                readAhead(new int[] {leaf}, false);
+                searchPages(leaf, wanted);
+            }
         }
     }
 
-    private void searchPages(int leaf) throws IOException {
+    private void searchPages(int leaf, BitSet wantedIds) throws IOException {
         BitSet ofPages;
         try {
-            ofPages = PageSearch.rowsWith(rows.file, rows.rowGroup, leaf, probe.text());
+            ofPages = PageSearch.rowsWith(rows.file, rows.rowGroup, leaf, probe.text(), wantedIds);
         } catch (IOException e) {
             throw rows.failed(leaf, e);
         }
@@ -171,12 +179,10 @@ final class ProbedLeaves {
 
     private void searchTexts(int leaf, int fromRow, int toRow) throws IOException {
         LeafData data = rows.part(fromRow, toRow).read(leaf);
-        ByteStrings texts = data.strings();
         BitSet wanted = new BitSet();
-        for (int id = 0; id < texts.size(); id++) {
-            wanted.set(
-                    id,
-                    probe.text().mayMatch(texts.bytes(), texts.offset(id), texts.offset(id + 1)));
+        Arrays.stream(data.ids(), 0, data.valueCount()).forEach(wanted::set);
+        for (int id = wanted.nextSetBit(0); id >= 0; id = wanted.nextSetBit(id + 1)) {
+            wanted.set(id, probe.mayMatch(data.strings(), id));
         }
         addRows(leaf, data, fromRow, toRow, value -> wanted.get(data.ids()[value]));
     }

@@ -28,7 +28,7 @@ final class PagePart {
         };
     }
 
-    private static boolean isDictionary(Page page) {
+    static boolean isDictionary(Page page) {
         return page.encoding() == Encoding.RLE_DICTIONARY
                 || page.encoding() == Encoding.PLAIN_DICTIONARY;
     }

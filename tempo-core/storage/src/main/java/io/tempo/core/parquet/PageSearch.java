@@ -20,8 +20,11 @@ public final class PageSearch {
 
     /**
      * The rows of the pages that may have a text, of a chunk of strings; all rows if most pages do.
+     *
+     * @param wantedIds the strings of the chunk's dictionary that count as the text
      */
-    public static BitSet rowsWith(ParquetFile file, int rowGroup, int leaf, RequiredText text)
+    public static BitSet rowsWith(
+            ParquetFile file, int rowGroup, int leaf, RequiredText text, BitSet wantedIds)
             throws IOException {
         ChunkMeta chunk = file.chunk(rowGroup, leaf);
         PageOffsets offsets = file.offsets(chunk);
@@ -34,7 +37,7 @@ public final class PageSearch {
         List<Page> pages = file.indexedPages(chunk, offsets);
         for (int i = 0, hits = 0; i < pages.size() && (hits < TRIAL_HITS || 2 * hits < i); i++) {
             try {
-                if (mayHave(decoder, pages.get(i), text)) {
+                if (mayHave(decoder, pages.get(i), text, wantedIds)) {
                     hits++;
                 } else {
                     rows.clear(offsets.firstRow()[i], offsets.firstRow()[i + 1]);
@@ -46,8 +49,14 @@ public final class PageSearch {
         return rows;
     }
 
-    private static boolean mayHave(ChunkDecoder decoder, Page page, RequiredText text)
+    private static boolean mayHave(
+            ChunkDecoder decoder, Page page, RequiredText text, BitSet wantedIds)
             throws MalformedException {
+        if (PagePart.isDictionary(page)) {
+            ByteSource ids = decoder.body(page).values().decompressed();
+            return ids.remaining() > 0
+                    && RleDecoder.hasAny(ids, ChunkDecoder.idWidth(ids), page.entries(), wantedIds);
+        }
         // Only these encodings have the bytes of each string in one piece.
         if (page.encoding() != Encoding.PLAIN
                 && page.encoding() != Encoding.DELTA_LENGTH_BYTE_ARRAY) {

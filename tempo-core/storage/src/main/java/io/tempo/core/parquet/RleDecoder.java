@@ -1,6 +1,7 @@
 package io.tempo.core.parquet;
 
 import java.util.Arrays;
+import java.util.BitSet;
 
 /** Reads the RLE/bit-packed hybrid; see {@link RleEncoder}. */
 final class RleDecoder {
@@ -70,10 +71,7 @@ final class RleDecoder {
             int n = end - first;
             int i = at + first - from;
             if ((header & 1) == 0) {
-                int id = 0;
-                for (int shift = 0; shift < width; shift += 8) {
-                    id |= in.nextByte() << shift;
-                }
+                int id = repeatedId(in, width);
                 if (n > 0) {
                     Arrays.fill(out, i, i + n, id);
                 }
@@ -84,6 +82,41 @@ final class RleDecoder {
                 }
             }
         }
+    }
+
+    /**
+     * Whether any id up to the end of the input is wanted. The padding of the last group counts as ids.
+     *
+     * @param most no fewer than the input has ids
+     */
+    static boolean hasAny(ByteSource in, int width, int most, BitSet wanted) throws MalformedException {
+        int[] ids = {};
+        for (long seen = 0; seen < most && in.remaining() > 0; ) {
+            long header = header(in);
+            boolean isRun = (header & 1) == 0 || width == 0;
+            int count = isRun ? 1 : (int) Math.min(Math.min(length(header), most), 8L * in.remaining() / width);
+            ids = ids.length < count ? new int[count] : ids;
+            if (isRun) {
+                ids[0] = repeatedId(in, width);
+            } else {
+                BitPacking.unpack(in.bytes, packedGroups(in, header, width, count), width, ids, 0, count);
+            }
+            for (int i = 0; i < count; i++) {
+                if (ids[i] < 0 || wanted.get(ids[i])) {
+                    return true;
+                }
+            }
+            seen += length(header);
+        }
+        return false;
+    }
+
+    private static int repeatedId(ByteSource in, int width) throws MalformedException {
+        int id = 0;
+        for (int shift = 0; shift < width; shift += 8) {
+            id |= in.nextByte() << shift;
+        }
+        return id;
     }
 
     /** Unpacks ids behind {@code skipped} others; eight take whole bytes. */

@@ -5,17 +5,16 @@ import io.tempo.core.storage.Concurrently;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Lets the parts of a batch read from object storage in parallel, behind a gate that is for one
- * thread. That gate sees such a round as one wait, and its bytes afterwards.
+ * thread. That gate sees such a round as one wait, during which the parts take turns to reserve
+ * their bytes.
  */
 final class PartReads implements ReadGate {
     private static final int CONCURRENT_PARTS = 32;
 
     private final ReadGate gate;
-    private final AtomicLong roundBytes = new AtomicLong();
     private volatile boolean isInRound;
 
     PartReads(ReadGate gate) {
@@ -34,17 +33,12 @@ final class PartReads implements ReadGate {
         } finally {
             isInRound = false;
         }
-        gate.beforeRead(roundBytes.getAndSet(0));
         gate.afterRead();
     }
 
     @Override
-    public void beforeRead(long bytes) {
-        if (isInRound) {
-            roundBytes.addAndGet(bytes);
-        } else {
-            gate.beforeRead(bytes);
-        }
+    public synchronized void beforeRead(long bytes) {
+        gate.beforeRead(bytes);
     }
 
     @Override
@@ -57,7 +51,7 @@ final class PartReads implements ReadGate {
     @Override
     public void beforeDecode(long bytes) {
         if (isInRound) {
-            roundBytes.addAndGet(bytes);
+            beforeRead(bytes);
         } else {
             gate.beforeDecode(bytes);
         }

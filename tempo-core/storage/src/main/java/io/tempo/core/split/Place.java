@@ -2,9 +2,7 @@ package io.tempo.core.split;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
-import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
@@ -14,15 +12,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** A block or a piece of recent data, which may have a part of a trace. Thread-safe. */
-public interface Place {
+public interface Place extends PartSource {
     /** Parts of a trace are joined if the times of their places are at most this far apart. */
     Duration REACH = Duration.ofHours(1);
-
-    /** The times of its spans, in unix nanoseconds. */
-    Bounds times();
 
     /** In how many runs it lists its ids. */
     default int runs() throws IOException {
@@ -49,13 +43,6 @@ public interface Place {
         }
         return TraceIds.union(found);
     }
-
-    /**
-     * Its parts of some traces, as tables in the order of the ids.
-     *
-     * @return empty if they are too large to be read at once
-     */
-    Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException;
 
     static Place of(BlockStore store, BlockMeta block) {
         return new BlockPlace(store, block);

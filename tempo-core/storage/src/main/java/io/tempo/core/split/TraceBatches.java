@@ -30,7 +30,7 @@ public final class TraceBatches {
     private static final int TIMES_PART = 16;
 
     /** The traces of which a place has a part. */
-    public record Share(Place place, TraceIds traces) {}
+    public record Share(PartSource place, TraceIds traces) {}
 
     /** Takes the batches, in the order of their ids. */
     public interface Visitor {
@@ -74,7 +74,7 @@ public final class TraceBatches {
     }
 
     /** The shares of places, given the traces of each in the same order. */
-    public static List<Share> shares(List<Place> places, List<TraceIds> traces) {
+    public static List<Share> shares(List<? extends PartSource> places, List<TraceIds> traces) {
         return IntStream.range(0, places.size())
                 .mapToObj(i -> new Share(places.get(i), traces.get(i)))
                 .toList();

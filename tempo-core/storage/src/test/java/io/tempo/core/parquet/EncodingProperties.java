@@ -23,6 +23,8 @@ import org.apache.parquet.io.api.Binary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Random;
 
 /** Encoders and decoders are inverse to each other, and to those of parquet-java. */
@@ -69,6 +71,15 @@ class EncodingProperties {
         int[] part = new int[to - from];
         RleDecoder.decode(source(sink, 3), width, from, to, part, 0);
         assertThat(part).isEqualTo(Arrays.copyOfRange(ids, from, to));
+        if (count > 0 && width <= 16) {
+            // Padding reads as the id 0.
+            for (int id : List.of(ids[from % count], ids[count - 1], 1 + from)) {
+                BitSet wanted = new BitSet();
+                wanted.set(id);
+                assertThat(RleDecoder.hasAny(source(sink, 3), width, count + to, wanted))
+                        .isEqualTo(Arrays.stream(ids).anyMatch(wanted::get));
+            }
+        }
 
         RunLengthBitPackingHybridDecoder oracle =
                 new RunLengthBitPackingHybridDecoder(

@@ -53,6 +53,33 @@ class RowGroupCopierProperties {
         }
     }
 
+    @Property(tries = 60)
+    void aCopyOfSomeRowsHasTheirEntries(@ForAll long seed) throws IOException {
+        Random random = new Random(seed);
+        ParquetSchema schema = random.nextBoolean() ? RandomColumns.NESTED : RandomColumns.LISTS;
+        int count = 1 + random.nextInt(random.nextBoolean() ? 3000 : 10);
+        List<LeafData> written = RandomColumns.rows(schema, count, random);
+        ParquetFile file =
+                open(
+                        RandomColumns.write(
+                                schema, RandomColumns.options(schema, random), List.of(written)));
+        int[] chosen = random.ints(1 + random.nextInt(6), 0, count).sorted().distinct().toArray();
+        Rows rows = Rows.range(0, count).select(chosen);
+
+        ParquetFile copy = RowCopy.open(RowCopy.write(file, 0, rows, Long.MAX_VALUE).orElseThrow());
+
+        for (Leaf leaf : schema.leaves()) {
+            List<String> expected = new ArrayList<>();
+            for (int row : chosen) {
+                expected.addAll(
+                        RandomColumns.entries(leaf, written.get(leaf.ordinal()), row, row + 1));
+            }
+            assertThat(RandomColumns.entries(leaf, copy.read(0, leaf.ordinal())))
+                    .isEqualTo(expected);
+        }
+        assertThat(RowCopy.write(file, 0, rows, 10)).isEmpty();
+    }
+
     private static void checkRowGroup(
             ParquetFile copy, int group, ParquetFile original, int from, Random random)
             throws IOException {

@@ -1,5 +1,7 @@
 package io.tempo.core.index.file;
 
+import com.google.common.math.LongMath;
+
 import io.tempo.core.index.file.IndexFile.Member;
 
 import java.io.BufferedOutputStream;
@@ -24,7 +26,7 @@ public final class IndexWriter {
     private final BooleanSupplier cancelled;
     private final Map<String, List<IndexPage>> parts = new LinkedHashMap<>();
     private final List<HeldPage> held = new ArrayList<>();
-    private final long maxBytes;
+    private long maxBytes;
     private long size;
     private long unusedBytes;
 
@@ -129,5 +131,13 @@ public final class IndexWriter {
         out.write(bytes.array(), bytes.arrayOffset(), stored.length());
         size += stored.length();
         return page;
+    }
+
+    /**
+     * As {@link #append}, for a part with a limit of its own: {@link #spareBytes} stay the same.
+     */
+    public IndexPage appendBeyondLimit(StoredPage stored) throws IOException {
+        maxBytes = LongMath.saturatedAdd(maxBytes, stored.length());
+        return append(stored);
     }
 }

@@ -30,7 +30,8 @@ public record StoredPage(ByteBuffer bytes, int rawLength) {
                 : raw(content);
     }
 
-    static StoredPage raw(byte[] content) {
+    /** For content that does not compress. */
+    public static StoredPage raw(byte[] content) {
         return new StoredPage(ByteBuffer.wrap(content), content.length);
     }
 

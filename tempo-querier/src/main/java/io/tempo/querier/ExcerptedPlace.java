@@ -1,0 +1,65 @@
+package io.tempo.querier;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.excerpt.Excerpt;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ParquetFile;
+import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.split.PartSource;
+import io.tempo.core.split.Place;
+import io.tempo.core.storage.blocks.BlockStore;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * A block whose traces are read from the excerpts in its index, as far as these have them. For one
+ * thread at a time.
+ */
+final class ExcerptedPlace implements PartSource {
+
+    private final BlockStore store;
+    private final BlockMeta meta;
+    private final BlockIndexReader index;
+
+    ExcerptedPlace(BlockStore store, BlockMeta meta, BlockIndexReader index) {
+        this.store = store;
+        this.meta = meta;
+        this.index = index;
+    }
+
+    @Override
+    public Bounds times() {
+        return Place.timesOf(meta);
+    }
+
+    @Override
+    public Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException {
+        BlockReader block = store.open(meta);
+        List<Excerpt> excerpts =
+                index.excerpts(gate).stream().filter(excerpt -> excerpt.mayHaveAny(ids)).toList();
+        List<TraceTable> tables = new ArrayList<>();
+        TraceIds.Builder found = new TraceIds.Builder();
+        for (ParquetFile copy : index.fetch(excerpts, gate)) {
+            TraceTable table = block.table(copy, gate);
+            int[] rows =
+                    IntStream.range(0, table.traceCount())
+                            .filter(row -> ids.contains(table.traceId(row)))
+                            .toArray();
+            if (rows.length > 0) {
+                Arrays.stream(rows).mapToObj(table::traceId).forEach(found::add);
+                tables.add(table.select(rows));
+            }
+        }
+        tables.addAll(block.tables(ids.filter(Predicate.not(found.build()::contains)), gate));
+        return Optional.of(tables);
+    }
+}
