@@ -170,6 +170,11 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         return context.memory().held();
     }
 
+    /** Whether spans arrive faster than blocks are written, so that memory is getting short. */
+    public boolean isBehind() {
+        return context.memory().isNearlyFull();
+    }
+
     /** The account that a takeover shares with this store. */
     LiveMemory memory() {
         return context.memory();

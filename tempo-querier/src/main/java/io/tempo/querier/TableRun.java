@@ -48,6 +48,9 @@ final class TableRun {
     /** What the table of live spans and a query's columns take for a span, beside the spans. */
     private static final long LIVE_SPAN_BYTES = 100;
 
+    /** For the pages of a local block's index, which no shared cache holds. */
+    private static final long LOCAL_INDEX_BYTES = 1 << 20;
+
     private final long began = System.nanoTime();
     private final Task.OfTables<?> task;
     private final TraceSubset subset;
@@ -126,6 +129,7 @@ final class TableRun {
         BlockIndexReader index = BlockIndexReader.ofLocal(local.part());
         Condition condition = task.condition();
         try {
+            job.begin(Purpose.SCAN, LOCAL_INDEX_BYTES);
             BlockReader block = local.part().reader();
             for (int g = local.fromRowGroup(); g < local.toRowGroup(); g++) {
                 Optional<Stripes> stripes =
@@ -141,7 +145,9 @@ final class TableRun {
             }
         } catch (IOException e) {
             unreadable.add(e);
-        }
+        } finally {
+                        job.end();
+                    }
     }
 
     void visit(Scope.StoredBlock stored, BlockReader block, BlockIndexReader index) {

@@ -157,6 +157,9 @@ final class PeerParts implements RecentParts {
         Config config = shell.config();
         shell.memory()
                 .countLiveColumns(() -> store.liveStore().map(LiveStore::memoryBytes).orElse(0L));
+        shell.memory()
+                .pool()
+                .yieldToIngest(() -> store.liveStore().filter(LiveStore::isBehind).isPresent());
         PartitionReader own =
                 new PartitionReader(
                         store, PROCESSORS, false, shell.clock(), shell.scans(), shell.metrics());

@@ -24,8 +24,8 @@ final class ProcessMemory implements AutoCloseable {
     /** Of the old generation. A fuller one would be collected too often. */
     private static final double USABLE = 0.85;
 
-    /** The heap of an idle server: its libraries, configuration and metrics. */
-    private static final long BASE_BYTES = 32 << 20;
+    /** The heap for libraries, configuration, metrics and connections. */
+    private static final long BASE_BYTES = 56 << 20;
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
@@ -49,7 +49,7 @@ final class ProcessMemory implements AutoCloseable {
         long usable = (long) (USABLE * Math.min(old, heapBytes * 8 / 9));
         this.pool =
                 new MemoryPool(
-                        usable - Math.min(BASE_BYTES, usable / 4),
+                        usable - Math.min(BASE_BYTES, usable / 6),
                         bytes(MemoryShare.ANSWERS),
                         metrics);
         this.checks =

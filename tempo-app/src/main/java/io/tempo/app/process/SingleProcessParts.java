@@ -33,6 +33,7 @@ final class SingleProcessParts implements RecentParts {
         JobQueue queue =
                 new JobQueue(shell.config().queryFrontend().maxOutstandingPerTenant(), metrics);
         shell.memory().countLiveColumns(liveStore::memoryBytes);
+        shell.memory().pool().yieldToIngest(liveStore::isBehind);
         Querier querier = new Querier(backend.store());
         int processors = Runtime.getRuntime().availableProcessors();
         shell.serving("querier", Queriers.of(shell, querier, processors).start(queue, 0));

@@ -26,6 +26,7 @@ public final class MemoryPool {
     private final List<Cache> caches = new CopyOnWriteArrayList<>();
     private final QueryMemory queries;
     private volatile boolean heapFull;
+    private volatile BooleanSupplier ingestBehind = () -> false;
 
     /** The steps that caches may fill now. Written while this is locked. */
     private volatile int cacheSteps = CACHE_STEPS;
@@ -76,6 +77,19 @@ public final class MemoryPool {
     public void count(String use, LongSupplier bytes) {
         uses.add(bytes);
         measure(use, bytes);
+    }
+
+    /**
+     * Lets scans run only one at a time while ingest is behind, which leaves it memory and processors.
+     *
+     * @param isBehind as for {@link #count}
+     */
+    public void yieldToIngest(BooleanSupplier isBehind) {
+        ingestBehind = isBehind;
+    }
+
+    boolean isIngestBehind() {
+        return ingestBehind.getAsBoolean();
     }
 
     private void measure(String use, LongSupplier bytes) {
