@@ -17,6 +17,9 @@ final class PartReads implements ReadGate {
     private final ReadGate gate;
     private volatile boolean isInRound;
 
+    /** The gate has ended the job, so further parts must not wait while it still holds memory. */
+    private RuntimeException refusal;
+
     PartReads(ReadGate gate) {
         this.gate = gate;
     }
@@ -38,7 +41,15 @@ final class PartReads implements ReadGate {
 
     @Override
     public synchronized void beforeRead(long bytes) {
-        gate.beforeRead(bytes);
+        if (refusal != null) {
+            throw refusal;
+        }
+        try {
+            gate.beforeRead(bytes);
+        } catch (RuntimeException e) {
+            refusal = e;
+            throw e;
+        }
     }
 
     @Override
