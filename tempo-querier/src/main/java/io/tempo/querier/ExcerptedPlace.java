@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -29,11 +30,20 @@ final class ExcerptedPlace implements PartSource {
     private final BlockStore store;
     private final BlockMeta meta;
     private final BlockIndexReader index;
+    private final Semaphore spareBytes;
+    private int heldBytes;
 
-    ExcerptedPlace(BlockStore store, BlockMeta meta, BlockIndexReader index) {
+    /**
+     * A block of one job.
+     *
+     * @param spareBytes for the excerpts of all blocks of the job. A few scattered traces can touch
+     *     all excerpts of many blocks; those beyond this limit are read from the blocks
+     */
+    ExcerptedPlace(BlockStore store, BlockMeta meta, BlockIndexReader index, Semaphore spareBytes) {
         this.store = store;
         this.meta = meta;
         this.index = index;
+        this.spareBytes = spareBytes;
     }
 
     @Override
@@ -44,11 +54,9 @@ final class ExcerptedPlace implements PartSource {
     @Override
     public Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException {
         BlockReader block = store.open(meta);
-        List<Excerpt> excerpts =
-                index.excerpts(gate).stream().filter(excerpt -> excerpt.mayHaveAny(ids)).toList();
         List<TraceTable> tables = new ArrayList<>();
         TraceIds.Builder found = new TraceIds.Builder();
-        for (ParquetFile copy : index.fetch(excerpts, gate)) {
+        for (ParquetFile copy : index.fetch(claimExcerpts(ids, gate), gate)) {
             TraceTable table = block.table(copy, gate);
             int[] rows =
                     IntStream.range(0, table.traceCount())
@@ -61,5 +69,19 @@ final class ExcerptedPlace implements PartSource {
         }
         tables.addAll(block.tables(ids.filter(Predicate.not(found.build()::contains)), gate));
         return Optional.of(tables);
+    }
+
+    /** The excerpts for a batch, which replace those of the previous batch. */
+    private List<Excerpt> claimExcerpts(TraceIds ids, ReadGate gate) {
+        spareBytes.release(heldBytes);
+        heldBytes = 0;
+        List<Excerpt> claimed = new ArrayList<>();
+        for (Excerpt excerpt : index.excerpts(gate)) {
+            if (excerpt.mayHaveAny(ids) && spareBytes.tryAcquire(excerpt.bytes())) {
+                heldBytes += excerpt.bytes();
+                claimed.add(excerpt);
+            }
+        }
+        return claimed;
     }
 }

@@ -19,6 +19,7 @@ import io.tempo.querier.job.Task;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 
 /** Does jobs on blocks and on recent data. Thread-safe. */
 public final class Querier implements JobRunner {
@@ -121,14 +122,15 @@ public final class Querier implements JobRunner {
     }
 
     private List<TraceBatches.Share> shares(Scope.Shares all, JobControl control, TableRun run) {
+        Semaphore excerptBytes = new Semaphore(scheduler.maxExcerptBytes());
         return TraceBatches.shares(
-                all.shares().stream().map(share -> source(share, control, run)).toList(),
+                all.shares().stream().map(share -> source(share, control, run, excerptBytes)).toList(),
                 tracesOf(all));
     }
 
-    private PartSource source(PlaceShare share, JobControl control, TableRun run) {
+    private PartSource source(PlaceShare share, JobControl control, TableRun run, Semaphore excerptBytes) {
         return run.usesIndex() && share.place() instanceof Scope.StoredBlock(BlockMeta meta, _, _, _)
-                ? new ExcerptedPlace(store, meta, BlockIndexReader.ofStored(indexes, meta))
+                ? new ExcerptedPlace(store, meta, BlockIndexReader.ofStored(indexes, meta), excerptBytes)
                 : place(share, control, run.unreadable());
     }
 

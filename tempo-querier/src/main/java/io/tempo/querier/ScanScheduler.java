@@ -70,6 +70,11 @@ public final class ScanScheduler {
         return Math.clamp(pool.capacity() / BYTES_PER_WAITING_SCAN, 1, MAX_WAITING_SCANS);
     }
 
+    /** The bytes of excerpts that one job may hold at a time. */
+    int maxExcerptBytes() {
+        return Math.clamp(pool.capacity() / 6, 0, Integer.MAX_VALUE);
+    }
+
     DecodedTraces traces() {
         return traces;
     }

@@ -15,6 +15,8 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.memory.MemoryPool;
+import io.tempo.core.memory.QueryMemory;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.BlockPart;
@@ -66,10 +68,10 @@ final class IndexKit {
         private final LocalWorkers workers;
 
         Server(long answerBytes) {
-            this(answerBytes, ScanScheduler.standalone());
+            this(FrontendKit.memory(answerBytes), ScanScheduler.standalone());
         }
 
-        Server(long answerBytes, ScanScheduler scans) {
+        Server(QueryMemory memory, ScanScheduler scans) {
             BlockStore own =
                     new BlockStore(reads.over(objects), 1 << 26, 1 << 24, new ColumnCache(1 << 26));
             BlockList list = new BlockList(Clock.systemUTC());
@@ -85,7 +87,7 @@ final class IndexKit {
                             queue,
                             CONFIG,
                             Duration.ZERO,
-                            FrontendKit.memory(answerBytes),
+                            memory,
                             metrics,
                             Clock.systemUTC());
             querier =
@@ -105,7 +107,11 @@ final class IndexKit {
     }
 
     Server server(ScanScheduler scans) {
-        return new Server(1 << 30, scans);
+        return new Server(FrontendKit.memory(1 << 30), scans);
+    }
+
+    Server server(MemoryPool pool) {
+        return new Server(pool.queries(), new ScanScheduler(pool, 2));
     }
 
     BlockSpec spec(BlockVersion version) {
