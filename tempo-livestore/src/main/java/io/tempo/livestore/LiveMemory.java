@@ -85,6 +85,11 @@ final class LiveMemory {
         return isNearlyFullWith(0);
     }
 
+    /** Whether blocks are being written, but too slowly to keep memory free. */
+    boolean isBehind() {
+        return writing.get() > 0 && isNearlyFull();
+    }
+
     /** Whether it would be with so many bytes more. */
     boolean isNearlyFullWith(long more) {
         return used() + more >= limit - limit / 4;

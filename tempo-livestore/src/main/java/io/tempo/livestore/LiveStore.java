@@ -172,7 +172,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     /** Whether spans arrive faster than blocks are written, so that memory is getting short. */
     public boolean isBehind() {
-        return context.memory().isNearlyFull();
+        return context.memory().isBehind();
     }
 
     /** The account that a takeover shares with this store. */

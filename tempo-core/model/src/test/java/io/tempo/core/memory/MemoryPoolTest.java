@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 @Timeout(60)
@@ -60,6 +61,21 @@ final class MemoryPoolTest {
         ingest.release(2000);
         pool.rebalance();
         assertThat(cache).hasValue(1600);
+    }
+
+    @Test
+    void whileIngestIsBehindOnlyOneScanRunsAndLookupsGoOn() throws Exception {
+        AtomicBoolean behind = new AtomicBoolean(true);
+        pool.yieldToIngest(behind::get);
+        job(Purpose.SCAN, 10);
+
+        CompletableFuture<Void> second = waitFor(queries.open("t").reserve(Purpose.SCAN), 10);
+        job(Purpose.LOOKUP, 10);
+        assertThat(second).isNotDone();
+
+        behind.set(false);
+        pool.rebalance();
+        second.get();
     }
 
     @Test
