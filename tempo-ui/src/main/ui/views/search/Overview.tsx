@@ -34,16 +34,21 @@ export function useDensity(view: View, range: Range, more: boolean): Answer<Dens
   const counted = countedBy(view.q ?? '');
   const wanted = more && !measures(view.q ?? '');
   const request = useMemo(() => ({}), [wanted, counted.all, range, view.tenant]);
-  const answer = useAnswer(
-    async (signal) => ({
-      request,
-      density: wanted ? await densityOf(counted, counted.field, (await measurable(range)).range, signal) : undefined,
-    }),
+  const answer = useAnswer<{ request: object; density?: Density }>(
+    async (signal, show) => {
+      if (!wanted) {
+        return { request };
+      }
+      const covered = await measurable(range);
+      const showInterim = (density: Density) => show({ request, density });
+      return { request, density: await densityOf(counted, counted.field, covered.range, signal, showInterim) };
+    },
     [request],
   );
   // The first render of a new search still has the answer of the previous one.
   const isOutdated = answer.value !== undefined && answer.value.request !== request;
-  return { ...answer, value: answer.value?.density, running: answer.running || isOutdated };
+  const value = answer.value?.density;
+  return isOutdated ? { value, running: true } : { ...answer, value };
 }
 
 /** A chart of all matches by time and duration: each trace if all are listed, else a heatmap of counts. */
@@ -89,7 +94,9 @@ export function Overview({
           <span class="failed">failed</span>
           <span>Drag over a part to see what sets it apart</span>
         </p>
-        {failure !== undefined && <Problem failure={failure} part="The chart has only the listed traces" />}
+        {failure !== undefined && (
+          <Problem failure={failure} part={`The chart has ${density ? 'less detail' : 'only the listed traces'}`} />
+        )}
       </div>
       {!view.q && !view.end && isListed && !running && (
         <WrongNow range={{ start: charted?.start ?? range.start, end: range.end }} tenant={view.tenant} />

@@ -43,8 +43,8 @@ export function Summary({ traces, more, density, range, view }: Props) {
   const ofSpans = noun === 'span';
   const onlyFailed = ofSpans && filterOf(query)?.some(isFailure);
   const needsCount = !measures(query) && (more || (ofSpans && !onlyFailed));
-  const waitsForChart = more && density.running;
-  const ofChart = more && !density.running ? density.value?.totals : undefined;
+  const waitsForChart = more && density.running && !density.isInterim;
+  const ofChart = more && !waitsForChart ? density.value?.totals : undefined;
   const { value, running, failure } = useAnswer(
     async (signal) => {
       if (!needsCount || waitsForChart || density.failure === CANCELLED) {

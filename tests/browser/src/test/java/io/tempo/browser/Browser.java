@@ -219,6 +219,13 @@ final class Browser implements AutoCloseable {
                 .until(d -> (Boolean) driver.executeScript(script, part));
     }
 
+    /** The URLs of the page's answered requests, once it has loaded. */
+    List<String> requests() {
+        awaitIdle();
+        String script = "return performance.getEntriesByType('resource').map(({ name }) => name)";
+        return ((List<?>) driver.executeScript(script)).stream().map(String::valueOf).toList();
+    }
+
     private void awaitIdle() {
         new WebDriverWait(driver, HANGS, Duration.ofMillis(50))
                 .withMessage(() -> "the page is still loading: " + text())

@@ -114,6 +114,24 @@ class FirstScreenTest {
         browser.see("body[data-queries='9']", "");
     }
 
+    @Test
+    void theTotalsAndTheHeatmapDoNotWaitForItsFinerRows(Browser browser) {
+        open(browser, "Map", "");
+        browser.run(
+                """
+                const quick = window.fetch;
+                window.fetch = (address, options) =>
+                  /[0-9]ns/.test(address)
+                    ? new Promise((_, reject) => (window.fail = reject))
+                    : quick(address, options);
+                """);
+        browser.click("nav a", "Search");
+        browser.see(".summary", "of 1,449 · 39 failed");
+        browser.run("window.fail(new Error('busy'))");
+        browser.see(".overview .problem", "The chart has less detail: busy");
+        browser.see(".chart-key", "traces by start and duration");
+    }
+
     private static void open(Browser browser, String page, String refused) {
         browser.open(tempo.address("/ui/?p=live&since=5m"));
         browser.run(

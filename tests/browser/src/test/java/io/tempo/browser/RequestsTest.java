@@ -75,6 +75,29 @@ class RequestsTest {
     }
 
     @Test
+    void theTotalsComeFromTheHeatmapAndIncludeTracesWithoutDuration(Browser browser)
+            throws Exception {
+        addMoreThanAPage("");
+        open(browser, "search");
+        assertThat(browser.see(".summary p", "failed").getText()).endsWith("of 80 · 40 failed");
+        browser.see(".chart-key", "traces by start and duration");
+        assertThat(browser.requests())
+                .filteredOn(address -> address.contains("api/metrics"))
+                .anyMatch(address -> address.contains("histogram_over_time"))
+                .noneMatch(address -> address.matches(".*count_over_time.*outcome.*"));
+        browser.click(".summary a", "40 failed");
+        browser.see(".summary b", "40 traces");
+    }
+
+    @Test
+    void theTotalsOfSampledTracesCountOnlyTheStoredOnes(Browser browser) throws Exception {
+        addMoreThanAPage("ot=th:c");
+        open(browser, "search");
+        browser.see(".note", "These traces were sampled");
+        assertThat(browser.see(".summary p", "failed").getText()).endsWith("of 80 · 40 failed");
+    }
+
+    @Test
     void aMessageIsFollowedInBothDirections(Browser browser) throws Exception {
         Span.Builder producer = span("shop", "send bills").setKind(SpanKind.SPAN_KIND_PRODUCER);
         fail(span("billing", "process bills"), "invalid currency")
@@ -153,6 +176,16 @@ class RequestsTest {
         browser.see(".summary b", "2 traces");
         assertThat(browser.see(".durations svg", "").getText())
                 .containsPattern("\\d\\d:\\d\\d:\\d\\d");
+    }
+
+    /** Adds 80 traces, of which 40 have failed, 40 have no duration and 20 have no root. */
+    private void addMoreThanAPage(String traceState) {
+        for (int i = 0; i < 20; i++) {
+            span("till", "GET /bill").setTraceState(traceState);
+            span("till", "tick").setEndTimeUnixNano(second * 1_000_000_000);
+            fail(span("till", "tick"), "late").setEndTimeUnixNano(second * 1_000_000_000);
+            fail(span("till", "POST /refund"), "busy").setParentSpanId(id());
+        }
     }
 
     private Span.Builder below(Span.Builder parent, String service, String name) {
