@@ -9,10 +9,11 @@ import io.tempo.core.parquet.schema.ParquetSchema;
 
 import org.apache.parquet.format.SchemaElement;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /**
  * Decoded parts of the files that a process has open, within a number of bytes for all of them;
@@ -79,6 +80,9 @@ public final class ColumnCache {
     /** Of the bytes that lower tiers leave, for each tier but the last. */
     private static final double TIER_SHARE = 0.8;
 
+    /** For so long these tiers keep a part that is not used. */
+    private static final Duration CLAIM = Duration.ofMinutes(15);
+
     private volatile long maxBytes;
     private final List<Cache<Key, Part>> tiers;
 
@@ -103,11 +107,12 @@ public final class ColumnCache {
      */
     public ColumnCache(long maxBytes) {
         this.maxBytes = maxBytes;
-        this.tiers = Stream.generate(this::newTier).limit(TIERS).toList();
+        this.tiers = IntStream.range(0, TIERS).mapToObj(this::newTier).toList();
     }
 
-    private Cache<Key, Part> newTier() {
-        return Caffeine.newBuilder()
+    private Cache<Key, Part> newTier(int tier) {
+        Caffeine<Object, Object> builder = Caffeine.newBuilder();
+        return (tier < TIERS - 1 ? builder.expireAfterAccess(CLAIM) : builder)
                 .maximumWeight(maxBytes)
                 .weigher((Key key, Part part) -> part.bytes())
                 .evictionListener(
