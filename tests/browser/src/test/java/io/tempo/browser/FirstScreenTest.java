@@ -128,7 +128,7 @@ class FirstScreenTest {
         browser.click("nav a", "Search");
         browser.see(".summary", "of 1,449 · 39 failed");
         browser.run("window.fail(new Error('busy'))");
-        browser.see(".overview .problem", "The chart has less detail: busy");
+        browser.see(".overview .problem", "The chart has less detail: The server does not answer");
         browser.see(".chart-key", "traces by start and duration");
     }
 
