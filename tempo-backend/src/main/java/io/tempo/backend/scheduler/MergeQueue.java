@@ -22,6 +22,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -116,6 +117,7 @@ final class MergeQueue {
      * else since it was planned.
      */
     Merge next(SchedulerState state) {
+        takeInFullMerges();
         if (waiting.isEmpty() && isDue()) {
             plan(state);
         }
@@ -133,12 +135,15 @@ final class MergeQueue {
             takeIn();
             return true;
         }
-        Duration cycle = context.settings().minCycleInterval();
-        if (context.settings().limits().tiered() && time.hasPassed(cycle, countedAt)) {
-            countedAt = time.nanos();
+        return changed && time.hasPassed(context.settings().minCycleInterval(), plannedAt);
+    }
+
+    private void takeInFullMerges() {
+        if (context.settings().limits().tiered()
+                && context.time().hasPassed(context.settings().minCycleInterval(), countedAt)) {
+            countedAt = context.time().nanos();
             context.blocks().tenants().forEach(this::takeInFullMerges);
         }
-        return changed && time.hasPassed(cycle, plannedAt);
     }
 
     private void takeInFullMerges(TenantId tenant) {
@@ -154,6 +159,23 @@ final class MergeQueue {
         int rest = received.size() % context.settings().limits().maxInputs();
         if (takenIn.addAll(received.subList(0, received.size() - rest))) {
             changed = true;
+            postponeLaterTiers(tenant);
+        }
+    }
+
+    /**
+     * Leaves the merges of merged blocks to the next plan, which has them after those of new blocks.
+     * Each takes minutes, in which new blocks would pile up where people query most.
+     */
+    private void postponeLaterTiers(TenantId tenant) {
+        for (Iterator<Merge> merges = waiting.iterator(); merges.hasNext(); ) {
+            Merge merge = merges.next();
+            if (merge.tenant.equals(tenant)
+                    && merge.expired == null
+                    && merge.inputs.stream().allMatch(input -> input.compactionLevel() > 0)) {
+                merges.remove();
+                context.metrics().pending(tenant, merge.kind(), -1);
+            }
         }
     }
 

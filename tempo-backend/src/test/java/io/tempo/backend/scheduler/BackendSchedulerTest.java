@@ -1,5 +1,6 @@
 package io.tempo.backend.scheduler;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,6 +44,31 @@ class BackendSchedulerTest {
         assertThat(busy.live())
                 .extracting(BlockMeta::totalObjects)
                 .containsExactlyInAnyOrder(32L, 1L, 1L, 1L);
+    }
+
+    @Test
+    void newBlocksThatFillAMergeGoBeforePlannedMergesOfMergedOnes() throws IOException {
+        Simulation busy = new Simulation();
+        busy.tiered = true;
+        Simulation.Server process = busy.new Server("b");
+        for (int i = 0; i < 4; i++) {
+            BlockMeta old = busy.block(busy.clock.instant().minus(Duration.ofDays(2 + i / 2)), 10L * i + 1);
+            String key = BlockStore.key(Simulation.TENANT, old.blockId(), BlockStore.META);
+            String meta = new String(process.store.objects().get(key), UTF_8);
+            process.store.objects().put(key, meta.replace("\"compactionLevel\":0", "\"compactionLevel\":1").getBytes(UTF_8));
+        }
+        process.turn();
+        assertThat(process.scheduler.next("first").orElseThrow().inputs()).extracting(BlockMeta::compactionLevel).containsExactly(1, 1);
+
+        for (int i = 4; i < 36; i++) {
+            busy.block(busy.clock.instant(), 10L * i + 1);
+        }
+        busy.pass(Duration.ofSeconds(35));
+        process.poller.poll();
+        process.turn();
+
+        assertThat(process.scheduler.next("second").orElseThrow().inputs()).hasSize(32);
+        assertThat(process.scheduler.next("third").orElseThrow().inputs()).hasSize(2);
     }
 
     @Test
