@@ -11,6 +11,9 @@ final class LiveMemory {
     /** Of the limit, for heads and draining segments. */
     static final double OPEN_SHARE = 0.56;
 
+    /** More would take the place of caches, and the block of a large segment is as quick to read. */
+    private static final long MAX_RETAINED_BYTES = 32 << 20;
+
     private final long limit;
     private final AtomicLong segments = new AtomicLong();
     private final AtomicLong overhead = new AtomicLong();
@@ -28,10 +31,10 @@ final class LiveMemory {
      */
     void add(long bytes) {
         segments.addAndGet(bytes);
-        retained.shrinkTo(limit - used());
+        retained.shrinkTo(Math.min(limit - used(), MAX_RETAINED_BYTES));
     }
 
-    /** Retained columns may fill what {@link #used} leaves of the limit. */
+    /** Retained columns may fill a part of what {@link #used} leaves of the limit. */
     RetainedColumns retained() {
         return retained;
     }
