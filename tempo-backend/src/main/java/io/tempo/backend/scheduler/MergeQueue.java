@@ -164,8 +164,8 @@ final class MergeQueue {
     }
 
     /**
-     * Leaves the merges of merged blocks to the next plan, which has them after those of new blocks.
-     * Each takes minutes, in which new blocks would pile up where people query most.
+     * Leaves the merges of merged blocks to the next plan, which has them after those of new
+     * blocks. Each takes minutes, in which new blocks would pile up where people query most.
      */
     private void postponeLaterTiers(TenantId tenant) {
         for (Iterator<Merge> merges = waiting.iterator(); merges.hasNext(); ) {

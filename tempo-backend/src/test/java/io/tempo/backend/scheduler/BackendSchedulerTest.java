@@ -1,8 +1,9 @@
 package io.tempo.backend.scheduler;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.linecorp.armeria.server.Server;
 
@@ -52,13 +53,21 @@ class BackendSchedulerTest {
         busy.tiered = true;
         Simulation.Server process = busy.new Server("b");
         for (int i = 0; i < 4; i++) {
-            BlockMeta old = busy.block(busy.clock.instant().minus(Duration.ofDays(2 + i / 2)), 10L * i + 1);
+            BlockMeta old =
+                    busy.block(busy.clock.instant().minus(Duration.ofDays(2 + i / 2)), 10L * i + 1);
             String key = BlockStore.key(Simulation.TENANT, old.blockId(), BlockStore.META);
             String meta = new String(process.store.objects().get(key), UTF_8);
-            process.store.objects().put(key, meta.replace("\"compactionLevel\":0", "\"compactionLevel\":1").getBytes(UTF_8));
+            process.store
+                    .objects()
+                    .put(
+                            key,
+                            meta.replace("\"compactionLevel\":0", "\"compactionLevel\":1")
+                                    .getBytes(UTF_8));
         }
         process.turn();
-        assertThat(process.scheduler.next("first").orElseThrow().inputs()).extracting(BlockMeta::compactionLevel).containsExactly(1, 1);
+        assertThat(process.scheduler.next("first").orElseThrow().inputs())
+                .extracting(BlockMeta::compactionLevel)
+                .containsExactly(1, 1);
 
         for (int i = 4; i < 36; i++) {
             busy.block(busy.clock.instant(), 10L * i + 1);

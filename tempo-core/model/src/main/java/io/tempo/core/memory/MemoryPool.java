@@ -80,7 +80,8 @@ public final class MemoryPool {
     }
 
     /**
-     * Lets scans run only one at a time while ingest is behind, which leaves it memory and processors.
+     * Lets scans run only one at a time while ingest is behind, which leaves it memory and
+     * processors.
      *
      * @param isBehind as for {@link #count}
      */
