@@ -132,7 +132,7 @@ public final class ParquetWriter implements AutoCloseable {
      *
      * @param distinct whether equal strings have one id. If not, the chunk gets no dictionary
      */
-    void writeColumn(int leaf, LeafData data, boolean distinct) throws IOException {
+    public void writeColumn(int leaf, LeafData data, boolean distinct) throws IOException {
         if (rowGroup == null || leaf != rowGroup.getColumnsSize()) {
             throw new IllegalStateException(
                     rowGroup == null

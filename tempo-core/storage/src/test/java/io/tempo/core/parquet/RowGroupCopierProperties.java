@@ -3,6 +3,7 @@ package io.tempo.core.parquet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.core.block.RowCopy;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.ParquetSchema;

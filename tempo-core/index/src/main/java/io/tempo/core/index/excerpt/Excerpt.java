@@ -1,5 +1,6 @@
 package io.tempo.core.index.excerpt;
 
+import io.tempo.core.block.RowCopy;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.index.file.PageInput;
@@ -7,7 +8,6 @@ import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ParquetFile;
-import io.tempo.core.parquet.RowCopy;
 
 import java.io.IOException;
 import java.util.Arrays;

@@ -1,6 +1,7 @@
 package io.tempo.core.index.excerpt;
 
 import io.tempo.core.block.BlockReader;
+import io.tempo.core.block.RowCopy;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
@@ -11,7 +12,6 @@ import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.file.StoredPage;
 import io.tempo.core.index.file.Weighed;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.RowCopy;
 import io.tempo.core.parquet.Rows;
 
 import java.io.IOException;

@@ -1,6 +1,15 @@
-package io.tempo.core.parquet;
+package io.tempo.core.block;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.parquet.Codec;
+import io.tempo.core.parquet.ColumnOptions;
+import io.tempo.core.parquet.Encoding;
+import io.tempo.core.parquet.LeafData;
+import io.tempo.core.parquet.ParquetFile;
+import io.tempo.core.parquet.ParquetWriter;
+import io.tempo.core.parquet.RangeReader;
+import io.tempo.core.parquet.Rows;
+import io.tempo.core.parquet.SeenLevels;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.PhysicalType;
 
