@@ -1,4 +1,4 @@
-// Metrics of the traffic as it was before sampling. Rollups cannot answer weighted queries, so these are used only if
+// Metrics of the traffic as it was before sampling. Rollups answer few weighted queries, so these are used only if
 // some traces of the page's time range have a sampling threshold.
 
 import { reportNote } from '../state/partial';

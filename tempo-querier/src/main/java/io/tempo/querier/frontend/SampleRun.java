@@ -1,7 +1,6 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.search.Condition;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.querier.frontend.index.BlockSelection;
@@ -65,11 +64,8 @@ final class SampleRun {
 
     SampleAnswer draw(KnownSplits known) throws InterruptedException {
         BlockSelection selection = session.select(task);
-        // Any part of a trace tells whether it has a threshold, and indexes know where none has.
+        // Any part of a trace tells whether it has a threshold.
         boolean isProbe = task.probesSampling();
-        if (isProbe) {
-            selection.exclude(new Condition.HasThreshold());
-        }
         SplitTraces split = new SplitTraces(session, task, _ -> isProbe);
         split.findAll(known);
         List<PlannedJob> scans =

@@ -66,7 +66,7 @@ final class SplitPlanner {
             throws InterruptedException {
         SplitPlanner planner = new SplitPlanner(session, task);
         planner.listPlaces();
-        planner.places.removeIf(place -> place.stored().filter(ignored).isPresent());
+        planner.places.removeIf(place -> place.place().block().filter(ignored).isPresent());
         planner.addJobs(planner.targets(), PERIODS);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
         return new Plan(planner.jobs, planner.places);

@@ -109,7 +109,13 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.order = TraceOrder.of(query.hints());
                 this.usesIndex = query.hints().usesIndex();
                 this.canFail = query.body() instanceof Pipeline all && Conditions.canFail(all);
-                this.condition = () -> Conditions.of(query);
+                // Indexes know where no span has a threshold.
+                this.condition =
+                        () ->
+                                probesSampling()
+                                        ? Conditions.allOf(
+                                                List.of(Conditions.of(query), new Condition.HasThreshold()))
+                                        : Conditions.of(query);
                 this.needsWholeTraces = SpanRelations.needsWholeTraces(query);
                 this.partFilters = () -> SpanRelations.partFilters(query);
                 this.durations = SpanRelations.traceDurations(query);

@@ -16,6 +16,7 @@ import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.remote.Wire;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -44,16 +45,17 @@ final class NewBlocksTest {
         try (IndexKit.Server server = kit(where).server()) {
             Map<String, String> steps =
                     Map.of(
-                            "{ name = `pay` } | rate() by (status)", "answered from the flat table",
+                            "{ name = `pay` } | rate() by (status)",
+                            "answered from the flat table",
                             "{ span.order = `o-77` } | max_over_time(duration)",
-                                    "narrowed by span.order",
+                            "narrowed by span.order",
                             "{ span.order =~ `o-7.*` } | rate() by (name)",
-                                    "answered from the flat table and attributes of the block",
+                            "answered from the flat table and attributes of the block",
                             "{ status = error } | by(name) | count() > 0 | select(span.order) |"
-                                + " rate()",
-                                    "narrowed by the flat table",
+                                    + " rate()",
+                            "narrowed by the flat table",
                             "{ name = `order` } >> { status = error } | rate()",
-                                    "narrowed by the flat table");
+                            "narrowed by the flat table");
             for (Map.Entry<String, String> query : steps.entrySet()) {
                 MetricsAnswer first = metrics(server, query.getKey());
                 assertThat(first.work().work().steps())
@@ -77,6 +79,41 @@ final class NewBlocksTest {
             assertThat(brief.work().work().steps()).containsOnlyKeys("narrowed by the time range");
             assertThat(search(server, "{ span.order = `o-0` }", 10 * MINUTE).work().work().bytes())
                     .isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theIndexTellsThatNoTraceWasSampled(Where where) throws Exception {
+        SearchTask probe =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery(
+                                "{ } with (order=`random`, details=`sampling`)"),
+                        new SearchTask.Limits(START, START + 10 * MINUTE, 100, 1, 1L << 30));
+        try (IndexKit.Server server = kit(where).server()) {
+            SampleExtent all = new SampleExtent(0, 1, 0);
+            SampleAnswer answer =
+                    server.frontend.sample(FrontendKit.query(), probe, all, new KnownSplits());
+            assertThat(answer.traces()).isEmpty();
+        }
+    }
+
+    @Test
+    void rollupsAnswerExtrapolatedCountsOnlyInBlocksWithoutThresholds() throws Exception {
+        IndexKit kit = new IndexKit();
+        for (String state : List.of("", "ot=th:c")) {
+            TestSpans spans = new TestSpans();
+            spans.begin(1L + state.length(), 1, 0).traceState(state).time(START + 1, 1).end();
+            kit.write(spans.columns());
+        }
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            MetricsAnswer answer =
+                    metrics(
+                            server,
+                            "{ } | count_over_time() with (extrapolate=true, exemplars=false)");
+            assertThat(Arrays.stream(answer.series().getFirst().values()).sum()).isEqualTo(1 + 4);
+            assertThat(answer.work().work().spans()).isEqualTo(1);
         }
     }
 

@@ -4,6 +4,8 @@ import static io.tempo.core.index.rollup.RollupPart.DIRECTORIES;
 import static io.tempo.core.index.rollup.RollupPart.SECTIONS;
 
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.traceql.metrics.Aggregation;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.PartialSeries;
@@ -81,7 +83,8 @@ public final class RollupQuery {
 
     /** One for each function, or none at all if the block has no spans on the axis. */
     private Optional<List<Reading>> readings(IndexFile file, int member) throws IOException {
-        if (file.pageBytes(DIRECTORIES, member) == 0) {
+        if (file.pageBytes(DIRECTORIES, member) == 0
+                || (plan.extrapolates() && mayHaveThresholds(file, member))) {
             return Optional.empty();
         }
         Directory directory = file.decoded(DIRECTORIES, member, Directory.class, Directory::decode);
@@ -96,6 +99,16 @@ public final class RollupQuery {
         return readings.size() == functions.size() && directory.timeline().isRegular(axis)
                 ? Optional.of(readings)
                 : Optional.empty();
+    }
+
+    /** A rollup counts each span once. */
+    private static boolean mayHaveThresholds(IndexFile file, int member) throws IOException {
+        IndexFile.Member block = file.members().get(member);
+        BitSet rowGroups = new BitSet();
+        rowGroups.set(block.firstRowGroup(), block.endRowGroup());
+        return !new IndexSearch(file)
+                .matching(rowGroups, IndexSearch.Window.NONE, new Condition.HasThreshold())
+                .isEmpty();
     }
 
     /** Blocks of one file whose pages are in memory together. For one thread. */

@@ -101,7 +101,7 @@ class RollupTest {
                         "{ } | rate() by (span.x)",
                         "{ } >> { } | rate()",
                         "{ } | rate() with (sample=0.1)",
-                        "{ } | rate() with (extrapolate=true)",
+                        "{ } | quantile_over_time(duration, 0.5) with (extrapolate=true)",
                         "{ } | compare({ status = error })",
                         "({ } | rate()) / ({ duration > 1s } | rate())")) {
             assertThat(RollupQuery.of(RolledUpBlocks.plan(query, day))).as(query).isEmpty();

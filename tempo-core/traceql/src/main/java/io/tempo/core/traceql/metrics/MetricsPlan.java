@@ -116,15 +116,16 @@ public final class MetricsPlan {
     }
 
     /**
-     * The functions of the query; empty if one compares attributes, extrapolates, or samples at a
-     * given rate. Adaptive sampling only permits an estimate, so exact counts serve it too.
+     * The functions of the query; empty if one compares attributes, extrapolates more than counts,
+     * or samples at a given rate. Adaptive sampling only permits an estimate, so exact counts serve
+     * it too.
      */
     public List<Aggregation> aggregations() {
         List<Aggregation> all = new ArrayList<>();
         for (int u = 0; u < units.size(); u++) {
             MetricsUnit unit = units.get(u);
             if (!(unit.function() instanceof MetricsFunction.OverTime function)
-                    || unit.extrapolated()
+                    || (unit.extrapolated() && function.argument().isPresent())
                     || unit.sampling().every() > 1) {
                 return List.of();
             }
@@ -132,6 +133,11 @@ public final class MetricsPlan {
             all.add(new Aggregation(parts.get(u).pipeline, function, slots));
         }
         return all;
+    }
+
+    /** Whether spans with a sampling threshold count for those that were left out. */
+    public boolean extrapolates() {
+        return units.stream().anyMatch(MetricsUnit::extrapolated);
     }
 
     /** What finds the spans of each function. */
