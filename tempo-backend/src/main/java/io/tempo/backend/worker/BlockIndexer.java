@@ -151,7 +151,7 @@ public final class BlockIndexer {
             warnings.warn(
                     "neighbours",
                     "Cannot find the split traces of block {}, queries that join them will be"
-                        + " slower: {}",
+                            + " slower: {}",
                     block.blockId(),
                     e.getMessage());
         }

@@ -41,8 +41,8 @@ final class ExcerptsTest {
     private static final String FAILED = "{ status = error } | select(span.token, event.why)";
     private static final String HEAT_MAP =
             "{ nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = `` && trace:rootService"
-                + " = ``) } | histogram_over_time(trace:duration) by (trace:outcome) with"
-                + " (zeros=true";
+                    + " = ``) } | histogram_over_time(trace:duration) by (trace:outcome) with"
+                    + " (zeros=true";
 
     private final IndexKit kit = new IndexKit();
 
