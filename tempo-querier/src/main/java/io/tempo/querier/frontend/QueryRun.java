@@ -374,7 +374,11 @@ public boolean isCancelled() {
                     rampUp.merged(entry.job());
                     progressed.run();
                 } else if (patience <= REPORT_NANOS || isDrained(released)) {
-                    rampUp.waited();
+                    if (isDrained(released)) {
+                        rampUp.drained();
+                    } else {
+                        rampUp.waited();
+                    }
                     widenAt = System.nanoTime() + rampUp.patience().toNanos();
                 } else {
                     progressed.run();

@@ -13,14 +13,14 @@ import java.util.function.Predicate;
  */
 final class RampUp {
 
-    /** After this time the number doubles without any result. */
+    /** After this time the number first doubles without any result. */
     static final Duration PATIENCE = Duration.ofMillis(100);
 
     private static final int GROWTH = 8;
 
-    private final Duration patience;
     private final Predicate<PlannedJob> isSample;
     private final DoubleSupplier found;
+    private Duration patience;
     private long released;
     private int samples;
     private int others;
@@ -73,9 +73,18 @@ final class RampUp {
         }
     }
 
-    /** The released jobs are done, or take long. */
-    void waited() {
+    /** The released jobs are done. */
+    void drained() {
         release(2 * released + 1);
+    }
+
+    /**
+     * The released jobs take long. They may lack processors, which more jobs would take from them,
+     * so the next wait is longer.
+     */
+    void waited() {
+        drained();
+        patience = patience.multipliedBy(2);
     }
 
     private void release(long jobs) {

@@ -36,4 +36,13 @@ final class RampUpTest {
         ramp.merged(RECENT);
         assertThat(ramp.released()).isEqualTo(6);
     }
+
+    @Test
+    void aSlowFirstJobIsNotCrowdedOutByAllOthers() {
+        for (long millis = 0; millis < 700; ramp.waited()) {
+            millis += ramp.patience().toMillis();
+        }
+
+        assertThat(ramp.released()).isEqualTo(23);
+    }
 }
