@@ -24,6 +24,9 @@ final class GrowingErrors {
     /** Standard deviations. Low, because the traces are tested again. */
     private static final double SUSPICIOUS = 2;
 
+    /** Among many operations, known errors need a higher score, so that few reach it by chance. */
+    private static final double OPERATIONS_PER_TEST = 10;
+
     private final Sides sides;
     private final StratifiedSample now;
     private final StratifiedSample before;
@@ -41,9 +44,17 @@ final class GrowingErrors {
         SpanCounts current = counts.first();
         double traffic =
                 (now.uniform().size().total() + 1.0) / (before.uniform().size().total() + 1);
+        double tests = Math.max(1, current.steps().size() / OPERATIONS_PER_TEST);
+        double minScore = Math.max(SUSPICIOUS, Math.sqrt(2 * Math.log(tests)));
         List<Stratum> grown =
                 current.strata().stream()
-                        .filter(one -> hasGrown(current.of(one), counts.second().of(one), traffic))
+                        .filter(
+                                one ->
+                                        hasGrown(
+                                                current.of(one),
+                                                counts.second().of(one),
+                                                traffic,
+                                                minScore))
                         .toList();
         List<String> warnings =
                 new ArrayList<>(
@@ -66,9 +77,11 @@ final class GrowingErrors {
     }
 
     /** The traffic is that of the current side as a multiple of the baseline's. */
-    private static boolean hasGrown(double errors, double earlier, double traffic) {
+    private static boolean hasGrown(
+            double errors, double earlier, double traffic, double minScore) {
         return errors >= Math.max(RankTest.MIN_EVENTS, MIN_GROWTH * traffic * earlier)
-                && RankTest.growth(errors, earlier, traffic) >= SUSPICIOUS;
+                && RankTest.growth(errors, earlier, traffic)
+                        >= (earlier == 0 ? SUSPICIOUS : minScore);
     }
 
     /** Of a rare operation or request, the errors alone would suggest that it always fails. */

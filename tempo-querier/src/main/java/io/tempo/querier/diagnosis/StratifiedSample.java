@@ -12,6 +12,7 @@ import io.tempo.querier.frontend.SampleExtent;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,9 @@ final class StratifiedSample {
     /** A round reads so many times the data that its most frequent stratum should need. */
     private static final double MARGIN = 1.5;
 
+    /** An error fails about so many operations: its own and those above it. */
+    private static final int STRATA_PER_TRACE = 3;
+
     /** Counts that differ from a sample by more than this factor are not of the same spans. */
     private static final double MAX_CORRECTION = 4;
 
@@ -45,6 +49,8 @@ final class StratifiedSample {
 
     private final Sample uniform;
     private final Map<TraceId, Member> members = new LinkedHashMap<>();
+    private final IdentityHashMap<TraceMatch, Multiset<Stratum>> strataOfTraces =
+            new IdentityHashMap<>();
 
     private record Layer(Sample sample, Predicate<Stratum> strata) {}
 
@@ -78,7 +84,7 @@ final class StratifiedSample {
         Predicate<Stratum> isTaken = _ -> false;
         for (Layer layer : layers) {
             for (TraceMatch trace : layer.sample.traces()) {
-                Multiset<Stratum> spans = Stratum.in(trace);
+                Multiset<Stratum> spans = strataOfTraces.computeIfAbsent(trace, Stratum::in);
                 if (spans.elementSet().stream().noneMatch(isTaken)) {
                     members.putIfAbsent(
                             trace.traceId(), new Member(trace, spans, layer.sample.weight()));
@@ -93,25 +99,32 @@ final class StratifiedSample {
      * out with each round, so that the next can read more of the data for the rest.
      *
      * @param strata the most frequent first
+     * @param wanted for each stratum; fewer if hundreds of strata lack them, so that all get some
      * @return the strata that still have no trace
      */
-    List<Stratum> fill(List<Stratum> strata, SpanCounts counts, int traces, Drawing drawing)
+    List<Stratum> fill(List<Stratum> strata, SpanCounts counts, int wanted, Drawing drawing)
             throws InterruptedException {
+        int traces = Math.clamp(MAX_SIZE / Math.max(1, lacking(strata, wanted).size()), 1, wanted);
         double minShare = 0;
-        for (int round = 0; round < MAX_ROUNDS; round++) {
+        // Each round reads most pages of a few columns: too much for a list that stays incomplete.
+        int rounds = lacking(strata, traces).size() > MAX_ROUNDS * MAX_STRATA ? 1 : MAX_ROUNDS;
+        for (int round = 0; round < rounds; round++) {
             List<Stratum> open = lacking(strata, traces).stream().limit(MAX_STRATA).toList();
             if (open.isEmpty()) {
                 break;
             }
             double most = Math.max(1, counts.of(open.getFirst()));
-            minShare = Math.min(1, Math.max(minShare, MARGIN * traces / most));
+            double expected =
+                    Math.max(most, open.stream().mapToDouble(counts::of).sum() / STRATA_PER_TRACE);
+            minShare = Math.min(1, Math.max(minShare, MARGIN * wanted / most));
             Sample sample =
                     drawing.draw(
                             open,
-                            Math.clamp(2L * traces * open.size(), MIN_SIZE, MAX_SIZE),
-                            new SampleExtent(minShare, 1, most));
+                            Math.clamp(2L * wanted * open.size(), MIN_SIZE, MAX_SIZE),
+                            new SampleExtent(minShare, 1, expected));
             add(sample, open);
-            minShare = 2 * sample.dataShare();
+            // A full round is followed by other strata, which need not read more.
+            minShare = open.size() < MAX_STRATA ? 2 * sample.dataShare() : 0;
         }
         return lacking(strata, 1);
     }
