@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -24,6 +25,10 @@ final class MarketQuestions {
             "{ resource.service.name = \"ledger\" && status = error }";
     private static final String CHECKOUT = "{ resource.service.name = \"checkout\" }";
     private static final String BY_SERVICE = " by (resource.service.name)";
+    private static final String HEAT_MAP =
+            "{ nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = \"\" &&"
+                    + " trace:rootService = \"\") } | histogram_over_time(trace:duration) by"
+                    + " (trace:outcome) with (exemplars=false)";
     private static final double EXACT = 1e-9;
 
     private final MarketTruth truth;
@@ -180,6 +185,8 @@ final class MarketQuestions {
 
     private List<Question> diagnosis(long incidentSeconds) {
         return List.of(
+                sums("the heat map", HEAT_MAP, Sum.ROOTS_BY_OUTCOME),
+                new Question("the service map", uri("/api/map?links=false&", ""), this::checkMap),
                 new Question(
                         "Errors",
                         uri("/api/errors?", ""),
@@ -196,6 +203,26 @@ final class MarketQuestions {
                                         "changed services",
                                         Set.of("fraud", "pricing"),
                                         services(answer.path("findings")))));
+    }
+
+    private void checkMap(JsonNode answer) {
+        expect("calls", truth.sums(Sum.CALLS_BY_EDGE, start, end), edges(answer, "calls"));
+        expect(
+                "failed calls",
+                truth.sums(Sum.FAILED_CALLS_BY_EDGE, start, end),
+                edges(answer, "failed"));
+    }
+
+    /** A count of the edges between services, where it is not 0. */
+    private static Map<String, Double> edges(JsonNode map, String count) {
+        Map<String, Double> counts = new TreeMap<>();
+        for (JsonNode edge : map.path("edges")) {
+            String to = edge.path("to").asText();
+            if (!to.startsWith("database:") && edge.path(count).asLong() > 0) {
+                counts.put(edge.path("from").asText() + " " + to, edge.path(count).asDouble());
+            }
+        }
+        return counts;
     }
 
     private static Set<String> services(JsonNode list) {
@@ -314,7 +341,7 @@ final class MarketQuestions {
                     steps.computeIfAbsent(
                                     sample.path("timestampMs").asLong() / 1000,
                                     _ -> new HashMap<>())
-                            .put(label, sample.path("value").asDouble());
+                            .merge(label, sample.path("value").asDouble(), Double::sum);
                 }
             }
         }

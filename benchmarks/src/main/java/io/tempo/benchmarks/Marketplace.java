@@ -257,6 +257,7 @@ final class Marketplace {
                                     .text("geo.city", city)
                                     .integer("response_size", skewed(200_000)));
             truth.add(Sum.ROOTS_BY_NAME, "POST " + route, start, 1);
+            truth.add(Sum.ROOTS_BY_OUTCOME, failed ? "failed" : "ok", start, 1);
             String hex = HexFormat.of().formatHex(id);
             if (failed) {
                 truth.add(Sum.FAILED_ROOTS_BY_CAUSE, failsIn, start, 1);
@@ -291,6 +292,7 @@ final class Marketplace {
             Pod mailer = podOf("mailer");
             long consumer = random.nextLong() | 1;
             now = start;
+            countCall("ingress", mailer, start);
             call(mailer, consumer, render);
             now += nanosAround(20);
             span(
@@ -343,8 +345,17 @@ final class Marketplace {
                     span ->
                             rpc(span.ids(id, client, parent), operation, callee)
                                     .text("net.peer.name", operation.service + ".market.svc"));
+            countCall(caller.service, callee, received);
             if (caller.service.equals("checkout")) {
                 truth.add(Sum.CALLED_BY_CHECKOUT, callee.service, received, 1);
+            }
+        }
+
+        private void countCall(String caller, Pod callee, long received) {
+            String edge = "service:" + caller + " service:" + callee.service;
+            truth.add(Sum.CALLS_BY_EDGE, edge, received, 1);
+            if (failed) {
+                truth.add(Sum.FAILED_CALLS_BY_EDGE, edge, received, 1);
             }
         }
 
