@@ -14,7 +14,6 @@ import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -57,15 +56,10 @@ final class ExcerptedPlace implements PartSource {
         List<TraceTable> tables = new ArrayList<>();
         TraceIds.Builder found = new TraceIds.Builder();
         for (ParquetFile copy : index.fetch(claimExcerpts(ids, gate), gate)) {
-            TraceTable table = block.table(copy, gate);
-            int[] rows =
-                    IntStream.range(0, table.traceCount())
-                            .filter(row -> ids.contains(table.traceId(row)))
-                            .toArray();
-            if (rows.length > 0) {
-                Arrays.stream(rows).mapToObj(table::traceId).forEach(found::add);
-                tables.add(table.select(rows));
-            }
+            PartSource.select(block.table(copy, gate), ids).ifPresent(tables::add);
+        }
+        for (TraceTable table : tables) {
+            IntStream.range(0, table.traceCount()).mapToObj(table::traceId).forEach(found::add);
         }
         tables.addAll(block.tables(ids.filter(Predicate.not(found.build()::contains)), gate));
         return Optional.of(tables);

@@ -65,8 +65,7 @@ final class SampleRun {
     SampleAnswer draw(KnownSplits known) throws InterruptedException {
         BlockSelection selection = session.select(task);
         // Any part of a trace tells whether it has a threshold.
-        boolean isProbe = task.probesSampling();
-        SplitTraces split = new SplitTraces(session, task, _ -> isProbe);
+        SplitTraces split = new SplitTraces(session, task, task.probesSampling());
         split.findAll(known);
         List<PlannedJob> scans =
                 session.newestFirst(task, selection, 1).stream().flatMap(split::without).toList();

@@ -61,12 +61,11 @@ final class SplitPlanner {
     /** The jobs, newest first, and all places that their traces can reach. */
     record Plan(List<PlannedJob> jobs, List<PlaceShare> places) {}
 
-    /** Plans without some blocks. */
-    static Plan plan(QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> ignored)
+    static Plan plan(QuerySession session, Task.OfTables<?> task, boolean ignoresBlocks)
             throws InterruptedException {
         SplitPlanner planner = new SplitPlanner(session, task);
         planner.listPlaces();
-        planner.places.removeIf(place -> place.place().block().filter(ignored).isPresent());
+        planner.places.removeIf(place -> ignoresBlocks && place.place().block().isPresent());
         planner.addJobs(planner.targets(), PERIODS);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
         return new Plan(planner.jobs, planner.places);

@@ -58,15 +58,15 @@ final class SplitTraces {
     private long parts;
 
     SplitTraces(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
-        this(session, task, _ -> false);
+        this(session, task, false);
     }
 
-    /** Without the parts in some blocks. */
-    SplitTraces(QuerySession session, Task.OfTables<?> task, Predicate<BlockMeta> ignored)
+    /** Without the parts in blocks, if {@code ignoresBlocks}. */
+    SplitTraces(QuerySession session, Task.OfTables<?> task, boolean ignoresBlocks)
             throws InterruptedException {
         this.session = session;
         this.task = task;
-        SplitPlanner.Plan plan = SplitPlanner.plan(session, task, ignored);
+        SplitPlanner.Plan plan = SplitPlanner.plan(session, task, ignoresBlocks);
         this.reachable = plan.places();
         this.pending = new ArrayDeque<>(plan.jobs());
         pending.forEach(job -> targetsOf(job).forEach(unknown::add));

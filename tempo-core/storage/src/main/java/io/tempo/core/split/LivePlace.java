@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
 
 /** Spans in memory. It holds them only while it reads, so that ingest can take them back. */
 record LivePlace(LivePart part) implements Place {
@@ -40,11 +39,6 @@ record LivePlace(LivePart part) implements Place {
         if (!(now instanceof LivePart live)) {
             return Place.of(now).parts(ids, gate);
         }
-        TraceTable all = live.table();
-        int[] traces =
-                IntStream.range(0, all.traceCount())
-                        .filter(trace -> ids.contains(all.traceId(trace)))
-                        .toArray();
-        return Optional.of(traces.length == 0 ? List.of() : List.of(all.select(traces)));
+        return Optional.of(PartSource.select(live.table(), ids).stream().toList());
     }
 }

@@ -1,5 +1,7 @@
 package io.tempo.core.index.excerpt;
 
+import com.google.common.primitives.Ints;
+
 import io.tempo.core.block.RowCopy;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
@@ -76,9 +78,9 @@ public final class Excerpt {
         return !ids.between(first, last).isEmpty();
     }
 
-    /** The bytes that {@link #fetch} keeps in memory. */
+    /** Heap bytes for {@link #fetch}: the page, and as much again for its copy and its footer. */
     public int bytes() {
-        return page.rawLength();
+        return Ints.saturatedCast(2L * page.rawLength());
     }
 
     /**
