@@ -96,6 +96,7 @@ public final class ErrorGroups {
                         counts.strata(),
                         counts,
                         TRACES_PER_OPERATION,
+                        1,
                         (strata, size, extent) ->
                                 Sample.draw(
                                         source,

@@ -59,7 +59,7 @@ final class GrowingErrors {
         List<String> warnings =
                 new ArrayList<>(
                         StratifiedSample.unexplained(
-                                now.fill(grown, current, TRACES, this::drawBoth)));
+                                now.fill(grown, current, TRACES, TRACES, this::drawBoth)));
         drawSuccesses(Set.copyOf(grown));
         if (sides.current().canBeCounted()
                 && sides.baseline().canBeCounted()
@@ -108,6 +108,7 @@ final class GrowingErrors {
             unbiased.fill(
                     calls.strata(),
                     calls,
+                    TRACES / 2,
                     TRACES / 2,
                     (strata, size, extent) -> {
                         Sample drawn = drawBoth(strata, size, extent);

@@ -100,11 +100,14 @@ final class StratifiedSample {
      *
      * @param strata the most frequent first
      * @param wanted for each stratum; fewer if hundreds of strata lack them, so that all get some
-     * @return the strata that still have no trace
+     * @param least the traces without which a stratum cannot be judged
+     * @return the strata that still have fewer
      */
-    List<Stratum> fill(List<Stratum> strata, SpanCounts counts, int wanted, Drawing drawing)
+    List<Stratum> fill(
+            List<Stratum> strata, SpanCounts counts, int wanted, int least, Drawing drawing)
             throws InterruptedException {
-        int traces = Math.clamp(MAX_SIZE / Math.max(1, lacking(strata, wanted).size()), 1, wanted);
+        int traces =
+                Math.clamp(MAX_SIZE / Math.max(1, lacking(strata, wanted).size()), least, wanted);
         double minShare = 0;
         // Each round reads most pages of a few columns: too much for a list that stays incomplete.
         int rounds = lacking(strata, traces).size() > MAX_ROUNDS * MAX_STRATA ? 1 : MAX_ROUNDS;
@@ -115,7 +118,11 @@ final class StratifiedSample {
             }
             double most = Math.max(1, counts.of(open.getFirst()));
             double expected =
-                    Math.max(most, open.stream().mapToDouble(counts::of).sum() / STRATA_PER_TRACE);
+                    open.size() < MAX_STRATA
+                            ? most
+                            : Math.max(
+                                    most,
+                                    open.stream().mapToDouble(counts::of).sum() / STRATA_PER_TRACE);
             minShare = Math.min(1, Math.max(minShare, MARGIN * wanted / most));
             Sample sample =
                     drawing.draw(
@@ -126,7 +133,7 @@ final class StratifiedSample {
             // A full round is followed by other strata, which need not read more.
             minShare = open.size() < MAX_STRATA ? 2 * sample.dataShare() : 0;
         }
-        return lacking(strata, 1);
+        return lacking(strata, least);
     }
 
     /** Those of some strata that have fewer traces than these, and were not read in full. */
