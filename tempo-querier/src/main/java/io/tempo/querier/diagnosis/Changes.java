@@ -55,17 +55,19 @@ public final class Changes {
         StratifiedSample ofCurrent = new StratifiedSample(uniform.current());
         StratifiedSample ofBaseline = new StratifiedSample(uniform.baseline());
         boolean canNarrow = current.canBeNarrowed() && baseline.canBeNarrowed();
-        List<String> warnings = new ArrayList<>();
-        if (canNarrow
-                && (uniform.current().size().sampled() || uniform.baseline().size().sampled())) {
-            warnings.addAll(new GrowingErrors(sides, ofCurrent, ofBaseline).draw());
-        }
+        boolean isSampled =
+                uniform.current().size().sampled() || uniform.baseline().size().sampled();
+        GrowingErrors.Result counted =
+                canNarrow && isSampled
+                        ? new GrowingErrors(sides, ofCurrent, ofBaseline).draw()
+                        : GrowingErrors.Result.NONE;
+        List<String> warnings = new ArrayList<>(counted.warnings());
         Fragments fragments = new Fragments(source.now());
         Traffic now = new Traffic(ofCurrent, fragments);
         Traffic before = new Traffic(ofBaseline, fragments);
         CallTree tree = new CallTree(now, before);
         List<Difference> differences =
-                new ArrayList<>(before.traces().isEmpty() ? List.of() : Differences.in(tree));
+                new ArrayList<>(before.traces().isEmpty() ? List.of() : Differences.in(tree, counted.traffic()));
         if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(sides, tree, now, before));
         }

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -29,7 +30,8 @@ final class Differences {
 
     private Differences() {}
 
-    static List<Difference> in(CallTree tree) {
+    /** The traffic is as in {@link GrowingErrors.Result}. */
+    static List<Difference> in(CallTree tree, Map<Stratum, Double> traffic) {
         List<Difference> found = new ArrayList<>();
         List<Difference> likely = new ArrayList<>();
         for (OperationNodes nodes :
@@ -41,7 +43,7 @@ final class Differences {
                         .ifPresent(found::add);
             }
             TimeChange.likely(pooled).ifPresent(likely::add);
-            ErrorChange.of(pooled).ifPresent(found::add);
+            ErrorChange.of(pooled, traffic).ifPresent(found::add);
         }
         for (OperationNodes nodes : grouped(tree, Differences::withParent, CallChange::varies)) {
             CallChange.of(nodes).ifPresent(found::add);

@@ -5,6 +5,8 @@ import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
 import io.tempo.core.cause.Outcome;
 
+import java.util.DoubleSummaryStatistics;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -28,8 +30,12 @@ final class ErrorChange {
 
     private ErrorChange() {}
 
-    /** The change of an operation's pooled nodes, if chance does not explain it. */
-    static Optional<Difference> of(OperationNodes operation) {
+    /**
+     * The change of an operation's pooled nodes, if chance does not explain it.
+     *
+     * @param traffic as in {@link GrowingErrors.Result}
+     */
+    static Optional<Difference> of(OperationNodes operation, Map<Stratum, Double> traffic) {
         OperationNodes nodes =
                 operation.where(
                         node ->
@@ -44,7 +50,7 @@ final class ErrorChange {
         boolean harms = Math.abs(failed) >= Math.abs(after - before) / 2;
         if (!Figures.differ(before, after, MIN_FACTOR)
                 || (!harms && Math.abs(after - before) < MIN_SHARE)
-                || !isConfirmed(nodes, more)) {
+                || !isConfirmed(nodes, more, traffic)) {
             return Optional.empty();
         }
         Optional<Visit> example =
@@ -95,7 +101,7 @@ final class ErrorChange {
                         >= RankTest.MIN_EVENTS;
     }
 
-    private static boolean isConfirmed(OperationNodes nodes, boolean more) {
+    private static boolean isConfirmed(OperationNodes nodes, boolean more, Map<Stratum, Double> traffic) {
         if (more && nodes.nodes().stream().anyMatch(ErrorChange::isNewAndFails)) {
             return true;
         }
@@ -117,7 +123,30 @@ final class ErrorChange {
         }
         long events = visits(nodes, more ? CURRENT : BASELINE).filter(Visit::isOrigin).count();
         return RankTest.hasEnoughEvents((double) events, (int) visits(nodes, CURRENT).count())
-                && test.confirms(more ? 1 : -1, nodes.tests());
+                && (test.confirms(more ? 1 : -1, nodes.tests())
+                        || (more && test.suggests(1) && outgrowsTraffic(nodes, traffic)));
+    }
+
+    /**
+     * Whether the errors have grown more than the counted calls. The test of shares must estimate
+     * the calls, and so misses a small outage if few successes happen to be drawn.
+     */
+    private static boolean outgrowsTraffic(OperationNodes nodes, Map<Stratum, Double> traffic) {
+        double exposure = traffic.getOrDefault(Stratum.of(nodes.first().operation()), 0.0);
+        DoubleSummaryStatistics current = errorWeights(nodes, CURRENT);
+        DoubleSummaryStatistics baseline = errorWeights(nodes, BASELINE);
+        // Only the drawn traces are evidence, not those that they stand for.
+        double weight = Math.max(current.getAverage(), baseline.getAverage());
+        return exposure > 0
+                && RankTest.growth(current.getSum() / weight, baseline.getSum() / weight, exposure)
+                        >= RankTest.significant(nodes.tests());
+    }
+
+    private static DoubleSummaryStatistics errorWeights(OperationNodes nodes, CallNode.Side side) {
+        return visits(nodes, side)
+                .filter(Visit::isOrigin)
+                .mapToDouble(Visit::weight)
+                .summaryStatistics();
     }
 
     private static Stream<Visit> visits(OperationNodes nodes, CallNode.Side side) {

@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.cause.DetailsHint;
@@ -8,6 +9,7 @@ import io.tempo.querier.frontend.SampleExtent;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -27,9 +29,22 @@ final class GrowingErrors {
     /** Among many operations, known errors need a higher score, so that few reach it by chance. */
     private static final double OPERATIONS_PER_TEST = 10;
 
+    /** With fewer traces of an operation, a sample tells too little about its traffic. */
+    private static final int TRACES_FOR_TRAFFIC = 100;
+
     private final Sides sides;
     private final StratifiedSample now;
     private final StratifiedSample before;
+
+    /**
+     * What is known beside the samples.
+     *
+     * @param traffic for rare operations with more errors, their counted calls as a multiple of the
+     *     baseline's
+     */
+    record Result(Map<Stratum, Double> traffic, List<String> warnings) {
+        static final Result NONE = new Result(Map.of(), List.of());
+    }
 
     GrowingErrors(Sides sides, StratifiedSample now, StratifiedSample before) {
         this.sides = sides;
@@ -37,8 +52,8 @@ final class GrowingErrors {
         this.before = before;
     }
 
-    /** Adds the traces to both samples; returns warnings. */
-    List<String> draw() throws InterruptedException {
+    /** Adds the traces to both samples. */
+    Result draw() throws InterruptedException {
         Both<SpanCounts> counts =
                 Both.atOnce(() -> errors(sides.current()), () -> errors(sides.baseline()));
         SpanCounts current = counts.first();
@@ -61,15 +76,43 @@ final class GrowingErrors {
                         StratifiedSample.unexplained(
                                 now.fill(grown, current, TRACES, TRACES, this::drawBoth)));
         drawSuccesses(Set.copyOf(grown));
+        Map<Stratum, Double> trafficOfRare = Map.of();
         if (sides.current().canBeCounted()
                 && sides.baseline().canBeCounted()
                 && !sides.current().overlaps(sides.baseline())) {
             now.calibrate(current);
             before.calibrate(counts.second());
+            trafficOfRare = countTraffic(grown);
         }
         warnings.addAll(current.warnings());
         warnings.addAll(counts.second().warnings());
-        return warnings;
+        return new Result(trafficOfRare, warnings);
+    }
+
+    private Map<Stratum, Double> countTraffic(List<Stratum> grown) throws InterruptedException {
+        List<Stratum> rare =
+                rare(
+                        before,
+                        grown.stream().map(one -> one.with(Stratum.Spans.ALL)).distinct().toList(),
+                        TRACES_FOR_TRAFFIC);
+        if (rare.isEmpty()) {
+            return Map.of();
+        }
+        Both<SpanCounts> calls =
+                Both.atOnce(
+                        () -> calls(sides.current(), rare), () -> calls(sides.baseline(), rare));
+        return Maps.toMap(
+                calls.second().strata(), one -> calls.first().of(one) / calls.second().of(one));
+    }
+
+    /** Whether an operation is rare must not depend on the traces drawn for its errors. */
+    private static List<Stratum> rare(StratifiedSample side, List<Stratum> operations, int traces) {
+        return new StratifiedSample(side.uniform())
+                .lacking(operations, traces).stream().limit(StratifiedSample.MAX_STRATA).toList();
+    }
+
+    private SpanCounts calls(Selection side, List<Stratum> operations) throws InterruptedException {
+        return SpanCounts.byOperation(sides.source(), side, Stratum.condition(operations));
     }
 
     private SpanCounts errors(Selection side) throws InterruptedException {
@@ -94,17 +137,10 @@ final class GrowingErrors {
                 operations.add(Stratum.of(request.root()));
             }
         }
-        // Whether an operation is rare must not depend on the traces that were drawn for its
-        // errors.
-        StratifiedSample unbiased = new StratifiedSample(now.uniform());
-        List<Stratum> rare =
-                unbiased.lacking(List.copyOf(operations), TRACES / 2).stream()
-                        .limit(StratifiedSample.MAX_STRATA)
-                        .toList();
+        List<Stratum> rare = rare(now, List.copyOf(operations), TRACES / 2);
         if (!rare.isEmpty()) {
-            SpanCounts calls =
-                    SpanCounts.byOperation(
-                            sides.source(), sides.current().everything(), Stratum.condition(rare));
+            SpanCounts calls = calls(sides.current().everything(), rare);
+            StratifiedSample unbiased = new StratifiedSample(now.uniform());
             unbiased.fill(
                     calls.strata(),
                     calls,

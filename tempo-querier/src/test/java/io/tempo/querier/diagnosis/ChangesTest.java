@@ -309,6 +309,34 @@ class ChangesTest {
     }
 
     @Test
+    void aSmallOutageOfARareRouteIsAFindingWhateverTheSampleHasOfItsSuccesses() throws Exception {
+        SpanSource source = new SpanSource();
+        int routes = 16;
+        for (long second : List.of(BEFORE, NOW)) {
+            source.add(second, 8000, server("web", 5));
+            for (int route = 0; route < routes; route++) {
+                Call rare = server("web", 5).named("route " + route);
+                source.add(second, 250, rare).add(second, second == NOW ? 25 : 0, rare.failing("busy"));
+            }
+        }
+        assertThat(findings(source)).hasSize(routes).allMatch(text -> text.endsWith("% failed"));
+    }
+
+    @Test
+    void moreCallsOfRareRoutesThatFailAsOftenAsBeforeAreNoFindingOfErrors() throws Exception {
+        SpanSource source = new SpanSource();
+        for (long second : List.of(BEFORE, NOW)) {
+            source.add(second, 8000, server("web", 5));
+            int factor = second == NOW ? 6 : 1;
+            for (int route = 0; route < 16; route++) {
+                Call rare = server("web", 5).named("route " + route);
+                source.add(second, 40 * factor, rare).add(second, 6 * factor, rare.failing("busy"));
+            }
+        }
+        assertThat(findings(source)).noneMatch(text -> text.contains("failed"));
+    }
+
+    @Test
     void manyRareRoutesThatFailAsAlwaysAreNoFinding() throws Exception {
         SpanSource source = new SpanSource();
         for (long second : List.of(BEFORE, NOW)) {
