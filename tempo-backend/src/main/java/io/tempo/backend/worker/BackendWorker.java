@@ -7,6 +7,7 @@ import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.memory.MemoryAccount;
+import io.tempo.core.tasks.LowPriority;
 import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
@@ -118,7 +119,7 @@ public final class BackendWorker implements AutoCloseable {
             }
             without = 0;
             if (!polite) {
-                LowPriority.ofThisThread();
+                LowPriority.COMPACTION.applyToThisThread();
                 polite = true;
             }
             report(job.get(), run(job.get()));

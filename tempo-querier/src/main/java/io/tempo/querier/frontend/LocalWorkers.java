@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.tasks.LowPriority;
 import io.tempo.querier.job.JobRunner;
 
 import java.util.concurrent.ExecutorService;
@@ -29,7 +30,8 @@ public final class LocalWorkers implements AutoCloseable {
      */
     public LocalWorkers(JobQueue queue, JobRunner runner, int width, int scans, int waitingScans) {
         this.runner = runner;
-        ThreadFactory factory = Thread.ofPlatform().daemon().name("querier-", 0).factory();
+        ThreadFactory factory =
+                LowPriority.QUERIES.of(Thread.ofPlatform().daemon().name("querier-", 0).factory());
         this.threads =
                 waitingScans == 0
                         ? Executors.newFixedThreadPool(width, factory)

@@ -1,2 +1,5 @@
-/** Background work and repeated failures: periodic tasks, and warnings with a rate limit. */
+/**
+ * Background work and repeated failures: periodic tasks, priorities, and warnings with a rate
+ * limit.
+ */
 package io.tempo.core.tasks;
