@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -58,6 +59,9 @@ final class Fetcher {
 
     /** The whole of a small remote file, which the cache may evict while it is being scanned. */
     private volatile ByteBuffer whole;
+
+    /** The most bytes that were read from a local file at a time. */
+    private final AtomicLong largestRead = new AtomicLong();
 
     Fetcher(RangeReader reader, ReadGate gate) {
         this.reader = reader;
@@ -163,18 +167,28 @@ final class Fetcher {
 
     /** Reads in one round, if the reader can; a slice for each. */
     private List<Slice> read(List<Joined> joined) throws IOException {
+        long bytes = joined.stream().mapToLong(one -> one.end() - one.start()).sum();
         if (joined.isEmpty() || !reader.readsSideBySide()) {
+            reserveLocal(bytes);
             List<Slice> slices = new ArrayList<>(joined.size());
             for (Joined neighbours : joined) {
                 slices.add(read(neighbours));
             }
             return slices;
         }
-        gate.beforeRead(joined.stream().mapToLong(one -> one.end() - one.start()).sum());
+        gate.beforeRead(bytes);
         try {
             return joined.size() == 1 ? List.of(read(joined.getFirst())) : readSideBySide(joined);
         } finally {
             gate.afterRead();
+        }
+    }
+
+    /** A local read does not wait, but its pages stay in memory while their decoding does. */
+    private void reserveLocal(long bytes) {
+        long more = bytes - largestRead.getAndAccumulate(bytes, Math::max);
+        if (more > 0 && !(reader instanceof WholeFileReader)) {
+            gate.beforeDecode(more);
         }
     }
 

@@ -7,11 +7,13 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceEncoder;
+import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.Traces;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -22,6 +24,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 
 /** Reads the blocks that the reference wrote of the golden data set. */
 class BlockReaderTest {
@@ -78,6 +82,32 @@ class BlockReaderTest {
         assertThat(events).isPositive();
         assertThat(links).isPositive();
         assertThat(reader.findBareTrace(new TraceId(-1, -1), ReadGate.OPEN)).isNull();
+    }
+
+    @Test
+    void pagesOfALocalFileAreReservedBeforeTheyAreRead() throws IOException {
+        AtomicLong reserved = new AtomicLong();
+        ReadGate gate =
+                new ReadGate() {
+                    @Override
+                    public void beforeRead(long bytes) {
+                        throw new AssertionError("a local read must keep its processor");
+                    }
+
+                    @Override
+                    public void afterRead() {}
+
+                    @Override
+                    public void beforeDecode(long bytes) {
+                        reserved.addAndGet(bytes);
+                    }
+                };
+        ParquetFile file = open(MemoryBlock.golden("vParquet5")).file().share(gate);
+        int[] leaves = IntStream.range(0, file.schema().leaves().size()).toArray();
+
+        file.prefetch(0, leaves);
+
+        assertThat(reserved.get()).isPositive().isEqualTo(file.bytesRead());
     }
 
     /** What an outline tells of each span. */
