@@ -365,13 +365,14 @@ public final class QueryMemory {
     }
 
     /**
-     * The real heap is still full. If queries hold little of it, their jobs go on one at a time.
-     * Otherwise waiting jobs give up their memory, or else the largest query is ended.
+     * The real heap is still full. Waiting jobs give up their memory, since they may hold more than
+     * they have reserved. If queries hold little, their jobs go on one at a time. Otherwise, as a
+     * last resort, the largest query is ended.
      */
     synchronized void relieve() {
         List<Request> holding = waiting.stream().filter(request -> request.job.bytes > 0).toList();
         leaderMayRun = used() < pool.capacity() * BLAMELESS;
-        if (!leaderMayRun && holding.size() > 1) {
+        if (holding.size() > 1) {
             holding.stream().skip(1).forEach(request -> request.decided.countDown());
         } else if (!leaderMayRun) {
             MemoryRefusedException reason =

@@ -79,6 +79,20 @@ final class MemoryPoolTest {
     }
 
     @Test
+    void inAFullHeapWaitingJobsGiveUpEvenSmallReservations() throws Exception {
+        Reservation first = job(Purpose.SCAN, 10);
+        Reservation second = job(Purpose.SCAN, 10);
+        pool.setHeapFull(true);
+        CompletableFuture<Void> ofFirst = waitFor(first, 20);
+        CompletableFuture<Void> ofSecond = waitFor(second, 20);
+
+        queries.relieve();
+
+        ofFirst.get();
+        assertThatThrownBy(ofSecond::get).hasCauseInstanceOf(MemoryRevokedException.class);
+    }
+
+    @Test
     void queriesNeverTakeFromTheLimitOfIngest() {
         job(Purpose.SCAN, 3200);
 
