@@ -1,7 +1,11 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.rollup.RollupQuery;
+import io.tempo.core.recent.RecentPart;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
@@ -12,6 +16,7 @@ import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
 
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -20,6 +25,9 @@ final class SeriesMerger implements Merger {
 
     /** Jobs to begin with; their results show how many fit in memory. */
     private static final int FIRST_JOBS = 32;
+
+    /** Each has a cache of its own, which is outside the memory pool. */
+    private static final int LOCAL_INDEXES_AT_A_TIME = 32;
 
     private final QuerySession session;
     private final SeriesTask task;
@@ -60,16 +68,17 @@ final class SeriesMerger implements Merger {
         if (!task.subset().isAll() || RollupQuery.of(task.plan()).isEmpty()) {
             return _ -> false;
         }
-        BlockSelection local =
-                session.selector()
-                        .openLocal(
-                                session.sources().stream()
-                                        .flatMap(each -> each.recent().stream())
-                                        .toList(),
-                                task);
         RollupAnswers.add(task.plan(), stored, all);
-        RollupAnswers.add(task.plan(), local, all);
-        return block -> stored.isAnswered(block) || local.isAnswered(block);
+        Set<BlockMeta> answered = Sets.newIdentityHashSet();
+        answered.addAll(stored.answered());
+        List<RecentPart> recent =
+                session.sources().stream().flatMap(each -> each.recent().stream()).toList();
+        for (List<RecentPart> some : Lists.partition(recent, LOCAL_INDEXES_AT_A_TIME)) {
+            BlockSelection local = session.selector().openLocal(some, task);
+            RollupAnswers.add(task.plan(), local, all);
+            answered.addAll(local.answered());
+        }
+        return answered::contains;
     }
 
     /**

@@ -304,9 +304,11 @@ public final class BlockSelection {
         choice.rowGroups = new BitSet();
     }
 
-    /** Whether an index has answered for a block, or for some of it. */
-    public boolean isAnswered(BlockMeta meta) {
-        return choices.containsKey(meta) && choices.get(meta).answeredBy != null;
+    /** The blocks for which an index has answered, in whole or in part. */
+    public List<BlockMeta> answered() {
+        return choices.keySet().stream()
+                .filter(meta -> choices.get(meta).answeredBy != null)
+                .toList();
     }
 
     /** Notes why a block is scanned, for {@code explain}. */
