@@ -26,7 +26,7 @@ final class ServerApi implements AutoCloseable {
     /** For requests that need no data; a server without multitenancy ignores it. */
     private static final String PROBE_TENANT = "single-tenant";
 
-    static final Duration TIMEOUT = Duration.ofMinutes(2);
+    static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final int MAX_TRIES = 120;
 
     static {

@@ -38,7 +38,7 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
         usage_report:
           reporting_enabled: false
         server:
-          http_server_write_timeout: 2m
+          http_server_write_timeout: 10m
           http_listen_address: 127.0.0.1
           http_listen_port: %d
           grpc_listen_address: 127.0.0.1
