@@ -67,7 +67,10 @@ public final class Changes {
         Traffic before = new Traffic(ofBaseline, fragments);
         CallTree tree = new CallTree(now, before);
         List<Difference> differences =
-                new ArrayList<>(before.traces().isEmpty() ? List.of() : Differences.in(tree, counted.traffic()));
+                new ArrayList<>(
+                        before.traces().isEmpty()
+                                ? List.of()
+                                : Differences.in(tree, counted.traffic()));
         if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(sides, tree, now, before));
         }

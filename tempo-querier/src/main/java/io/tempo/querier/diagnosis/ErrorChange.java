@@ -101,7 +101,8 @@ final class ErrorChange {
                         >= RankTest.MIN_EVENTS;
     }
 
-    private static boolean isConfirmed(OperationNodes nodes, boolean more, Map<Stratum, Double> traffic) {
+    private static boolean isConfirmed(
+            OperationNodes nodes, boolean more, Map<Stratum, Double> traffic) {
         if (more && nodes.nodes().stream().anyMatch(ErrorChange::isNewAndFails)) {
             return true;
         }

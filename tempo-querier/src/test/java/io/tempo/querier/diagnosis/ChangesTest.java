@@ -316,7 +316,8 @@ class ChangesTest {
             source.add(second, 8000, server("web", 5));
             for (int route = 0; route < routes; route++) {
                 Call rare = server("web", 5).named("route " + route);
-                source.add(second, 250, rare).add(second, second == NOW ? 25 : 0, rare.failing("busy"));
+                source.add(second, 250, rare)
+                        .add(second, second == NOW ? 25 : 0, rare.failing("busy"));
             }
         }
         assertThat(findings(source)).hasSize(routes).allMatch(text -> text.endsWith("% failed"));
