@@ -1,5 +1,5 @@
 import type { Edge, MapNode } from '../../main/ui/api/map';
-import { curve, draw, placeLabels } from '../../main/ui/views/map/drawing';
+import { curve, draw, placeLabels, type Box } from '../../main/ui/views/map/drawing';
 import { equal, test } from './testing';
 
 /** Each service calls five others. The last one is the least busy, and has failed once. */
@@ -50,4 +50,32 @@ test('no label covers a line', () => {
     ),
   );
   equal([labels.length, covering.length], [edges.length, 0]);
+});
+
+test('a service whose caller is left out does not look like an entry', () => {
+  const { nodes, edges } = treeOf(40);
+  nodes.push({ id: 'db', name: 'db', kind: 'database', requests: 1, failed: 0 });
+  edges.push({ from: 's29', to: 'db', calls: 1, failed: 0 } as Edge);
+  const { boxes, lines } = draw(nodes, edges, false);
+  equal(
+    [...boxes.keys()].filter((id) => ![...lines.keys()].some(({ to }) => to === id)),
+    ['s0'],
+  );
+});
+
+test('the labels of arrows that join are where these are still apart', () => {
+  const { nodes } = treeOf(4);
+  const edges = ['s0', 's1', 's2'].map((from) => ({ from, to: 's3', calls: 9, failed: 1 }) as Edge);
+  const drawing = draw(nodes, edges, false);
+  const labels = placeLabels(drawing, new Map(edges.map((edge) => [edge, 28])));
+  const canvas = document.createElement('canvas').getContext('2d')!;
+  canvas.lineWidth = 14;
+  const isBeside = ({ x, y, width, height }: Box, edge: Edge) =>
+    Array.from({ length: width * height }).some((_, i) =>
+      canvas.isPointInStroke(new Path2D(curve(drawing.lines.get(edge)!)), x + (i % width), y + i / width),
+    );
+  equal(
+    edges.map((edge) => edges.filter((other) => isBeside(labels.get(edge)!, other))),
+    edges.map((edge) => [edge]),
+  );
 });

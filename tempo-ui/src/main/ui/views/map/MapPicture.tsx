@@ -11,6 +11,8 @@ import { tracesLink } from './links';
 
 /** From this share of failures on, an arrow is bold and a node is filled. */
 const OFTEN = 0.03;
+/** Fewer failures than this are not often, unless they are half of all: one of twenty calls may be chance. */
+const SEVERAL = 5;
 /** Pixels for a character of a label. */
 const CHARACTER = 8;
 const DATABASE = 'M10 15c0 -3 10 -3 10 0v8c0 3 -10 3 -10 0zc0 3 10 3 10 0';
@@ -134,15 +136,18 @@ export function MapPicture({ nodes, drawing, view }: Props) {
   );
 }
 
-/** Services often differ at the end of their names, hosts at the start. */
+/** Services often differ at the end of their names, hosts at the start, and databases after the name of their system. */
 function nameOf({ kind, name }: MapNode): string {
-  return kind === 'service'
-    ? shortened(visible(name) || 'unnamed', 16)
-    : visible(name).replace(/^(.{16}).{4,}/u, '$1…');
+  if (kind === 'service') {
+    return shortened(visible(name) || 'unnamed', 16);
+  }
+  const cut = (text: string) => text.replace(/^(.{16}).{4,}/u, '$1…');
+  const whole = visible(name);
+  return cut(kind === 'database' && cut(whole) !== whole ? whole.replace(/^\S+ /, '') : whole);
 }
 
 function lookOf(failed: number, all: number): string {
-  return failed === 0 ? '' : failed >= OFTEN * all ? 'bad often' : 'bad';
+  return failed === 0 ? '' : failed >= Math.max(OFTEN * all, Math.min(SEVERAL, all / 2)) ? 'bad often' : 'bad';
 }
 
 function labelOf({ failed, calls }: Edge): string {

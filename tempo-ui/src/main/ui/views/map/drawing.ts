@@ -28,6 +28,8 @@ const MARGIN = 24;
 const WINDOW = { width: 1290, height: 440 };
 const READABLE = { columns: 7, rows: 16, edges: 90 };
 const LABEL_HEIGHT = 15;
+/** Pixels between a label and any line; and, if there is room, the lines of other labels. */
+const CLEARANCE = { any: 2, labelled: 9 };
 
 /** Draws as much as can be read, the failing paths first; or, with `all`, everything. */
 export function draw(nodes: MapNode[], edges: Edge[], all: boolean): Drawing {
@@ -46,9 +48,14 @@ export function draw(nodes: MapNode[], edges: Edge[], all: boolean): Drawing {
   const layoutOf = (some: Edge[]) =>
     layOut([...new Set([...alone, ...some.flatMap(({ from, to }) => [from, to])])], some);
   const chosen: Edge[] = [];
+  const leftOut = new Set<string>();
   for (const edge of byImportance(edges).slice(0, READABLE.edges)) {
-    if (fits(layoutOf([...chosen, edge]))) {
+    // Without the way to it, a service would look like an entry.
+    const isCutOff = edge.failed === 0 && leftOut.has(edge.from) && !chosen.some(({ to }) => to === edge.from);
+    if (!isCutOff && fits(layoutOf([...chosen, edge]))) {
       chosen.push(edge);
+    } else {
+      leftOut.add(edge.to);
     }
   }
   return measured(layoutOf(chosen), chosen);
@@ -139,15 +146,20 @@ export function placeLabels({ boxes, lines }: Drawing, widths: Map<Edge, number>
   if (lines.size > READABLE.edges) {
     return labels;
   }
-  const taken = [
-    ...boxes.values(),
-    ...[...lines.values()].flatMap(pointsOn).map(({ x, y }) => ({ x: x - 2, y: y - 2, width: 4, height: 4 })),
-  ];
-  const isFree = (a: Box) =>
-    !taken.some((b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height);
-  for (const [edge, width] of widths) {
+  const points = [...lines].flatMap(([edge, line]) => pointsOn(line).map((point) => ({ ...point, edge })));
+  const placeOf = (edge: Edge, width: number, fromLabelled: number) => {
+    const taken = [
+      ...boxes.values(),
+      ...labels.values(),
+      ...points.map(({ x, y, edge: other }) => {
+        const room = other !== edge && widths.has(other) ? fromLabelled : CLEARANCE.any;
+        return { x: x - room, y: y - room, width: 2 * room, height: 2 * room };
+      }),
+    ];
+    const isFree = (a: Box) =>
+      !taken.some((b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height);
     // From the arrow's head on, where the edges of one caller have separated.
-    const place = pointsOn(lines.get(edge)!)
+    return pointsOn(lines.get(edge)!)
       .reverse()
       .flatMap(({ x, y }) =>
         [x - width - 3, x + 3].flatMap((left) =>
@@ -155,9 +167,11 @@ export function placeLabels({ boxes, lines }: Drawing, widths: Map<Edge, number>
         ),
       )
       .find(isFree);
+  };
+  for (const [edge, width] of widths) {
+    const place = placeOf(edge, width, CLEARANCE.labelled) ?? placeOf(edge, width, CLEARANCE.any);
     if (place) {
       labels.set(edge, place);
-      taken.push(place);
     }
   }
   return labels;

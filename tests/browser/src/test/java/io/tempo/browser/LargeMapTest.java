@@ -2,6 +2,8 @@ package io.tempo.browser;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.testing.Traces;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +76,27 @@ class LargeMapTest {
         browser.open(tempo.address("/ui/?p=map"));
         browser.see(".calls tbody tr:first-child", "1 unanswered");
         assertThat(callees(browser)).containsExactly("stock", "cart", "bank.example");
+    }
+
+    @Test
+    void anOutageStandsOutFromSingleFailuresAndNamesItsDatabase(Browser browser) throws Exception {
+        Shop.Made root = shop.root("till", "Pay", start, 10);
+        root.call("cart", "Serve", 1, 1).fail("busy", null);
+        for (int i = 0; i < 9; i++) {
+            root.call("cart", "Serve", 1, 1);
+            root.request("db.local")
+                    .with(
+                            Traces.attribute("db.system.name", "postgresql"),
+                            Traces.attribute("db.namespace", "receipts_2024"))
+                    .fail("too many connections", null);
+        }
+        root.finish();
+        tempo.send(shop.request());
+
+        browser.open(tempo.address("/ui/?p=map"));
+        browser.see(".place.database.often", "receipts_2024");
+        assertThat(browser.count(".call.bad")).isEqualTo(2);
+        assertThat(browser.count(".call.often")).isEqualTo(1);
     }
 
     private static List<String> callees(Browser browser) {
