@@ -63,6 +63,17 @@ test('a service whose caller is left out does not look like an entry', () => {
   );
 });
 
+test('no line passes behind a box when all of 40 services are shown', () => {
+  const { nodes, edges } = treeOf(40);
+  const { boxes, lines } = draw(nodes, edges, true);
+  const path = new Path2D([...lines.values()].map(curve).join(''));
+  const canvas = document.createElement('canvas').getContext('2d')!;
+  const covering = [...boxes.values()].filter(({ x, y, width, height }) =>
+    Array.from({ length: height }).some((_, i) => canvas.isPointInStroke(path, x + width / 2, y + i)),
+  );
+  equal([boxes.size, covering.length], [40, 0]);
+});
+
 test('the labels of arrows that join are where these are still apart', () => {
   const { nodes } = treeOf(4);
   const edges = ['s0', 's1', 's2'].map((from) => ({ from, to: 's3', calls: 9, failed: 1 }) as Edge);

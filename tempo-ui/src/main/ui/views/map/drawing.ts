@@ -27,6 +27,8 @@ const MARGIN = 24;
 /** A laptop's window shows so much without scaling; and, scaled down, so much with text that can still be read. */
 const WINDOW = { width: 1290, height: 440 };
 const READABLE = { columns: 7, rows: 16, edges: 90 };
+/** All of a map is drawn in layers up to this multiple of the readable size; beyond it, in a grid. */
+const ZOOMED = 2;
 const LABEL_HEIGHT = 15;
 /** Pixels between a label and any line; and, if there is room, the lines of other labels. */
 const CLEARANCE = { any: 2, labelled: 9 };
@@ -34,9 +36,10 @@ const CLEARANCE = { any: 2, labelled: 9 };
 /** Draws as much as can be read, the failing paths first; or, with `all`, everything. */
 export function draw(nodes: MapNode[], edges: Edge[], all: boolean): Drawing {
   const ids = nodes.map(({ id }) => id);
-  const fits = ({ columns, rows }: Layout) => columns <= READABLE.columns && rows <= READABLE.rows;
+  const fits = ({ columns, rows }: Layout, times = 1) =>
+    columns <= times * READABLE.columns && rows <= times * READABLE.rows;
   const whole = edges.length <= READABLE.edges ? layOut(ids, edges) : undefined;
-  if (whole && fits(whole)) {
+  if (whole && fits(whole, all ? ZOOMED : 1)) {
     return measured(whole, edges);
   }
   if (all || edges.length === 0) {
