@@ -12,6 +12,8 @@ import { linkTo, type View } from '../../state/url';
 const MOST_LINES = 3;
 /** Of a longer range, only the end says something about the present. */
 const LONGEST_SECONDS = 3600;
+/** An error that has not occurred for so long may be over, so its line also says when it last did. */
+const QUIET_SECONDS = 60;
 const TRENDS = { new: 'New error', growing: 'Growing error', '': 'Failing' };
 const WORSE: Partial<Record<Finding['kind'], string>> = {
   slower: 'Slower',
@@ -30,7 +32,7 @@ interface Line {
 /** The first lines of *Errors* and *Changes* that still apply at the end of a range; nothing if there are none. */
 export function WrongNow({ range: { start, end }, tenant }: { range: Range; tenant: string | undefined }) {
   const range = { start: Math.max(start, end - LONGEST_SECONDS), end };
-  const { value: lines = [], failure } = useAnswer<Line[]>(
+  const { value, failure } = useAnswer<Line[]>(
     async (signal, show) => {
       const { groups } = await errorGroupsOf('', range, signal);
       show(linesOf(groups, [], range));
@@ -39,6 +41,7 @@ export function WrongNow({ range: { start, end }, tenant }: { range: Range; tena
     [start, end, tenant],
     { inBackground: true },
   );
+  const lines = value ?? [];
   return lines.length === 0 && failure === undefined ? null : (
     <aside class="wrong-now" aria-label="What is wrong now">
       {lines.map(({ label, since, text, page }) => (
@@ -47,9 +50,19 @@ export function WrongNow({ range: { start, end }, tenant }: { range: Range; tena
           <span>{visible(text)}</span>
         </a>
       ))}
-      {failure !== undefined && <Problem failure={failure} part="Not checked for errors and changes" />}
+      {failure !== undefined && (
+        <Problem failure={failure} part={`Not checked for ${value ? 'changes' : 'errors and changes'}`} />
+      )}
     </aside>
   );
+}
+
+function timesOf({ firstUnixMs, lastUnixMs }: ErrorGroup, { end }: Range): string {
+  const [first, last] = [time(firstUnixMs), time(lastUnixMs)];
+  if (lastUnixMs >= 1000 * (end - QUIET_SECONDS)) {
+    return `since ${first}`;
+  }
+  return first === last ? `at ${first}` : `from ${first} to ${last}`;
 }
 
 /** New and growing errors come first, then changes for the worse, then errors that were there all along. */
@@ -61,8 +74,9 @@ function linesOf(groups: ErrorGroup[], findings: Finding[], range: Range): Line[
   const current = groups.filter((group) => hit(group) > 0 && group.lastUnixMs >= 1000 * now.start);
   const ofError = (group: ErrorGroup): Line => ({
     label: TRENDS[group.trend],
-    since: `${count(hit(group), 'request')} since ${time(group.firstUnixMs)}`,
-    text: `${group.service} ${withPeer(group.operation, group.peer, group.message)}: ${group.message || group.exceptionType}`,
+    since: `${count(hit(group), 'request')} ${timesOf(group, range)}`,
+    // The end of a long line is cut, so the message comes before the operation.
+    text: `${group.service}: ${group.message || group.exceptionType || 'no message'} · ${withPeer(group.operation, group.peer, group.message)}`,
     page: { p: 'errors' },
   });
   const newErrors = current.filter(isNew);

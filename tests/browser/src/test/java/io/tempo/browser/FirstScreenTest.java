@@ -94,6 +94,15 @@ class FirstScreenTest {
     }
 
     @Test
+    void anErrorThatHasStoppedSaysUntilWhen(Browser browser) {
+        browser.open(tempo.address("/ui/?p=live&since=6m"));
+        browser.run("Date.now = () => %d".formatted(NOW_MILLIS + 70_000));
+        browser.click("nav a", "Search");
+        assertThat(browser.see(".wrong-now a", "web: disk full · Whole").getText())
+                .containsPattern("35 requests from .+ to ");
+    }
+
+    @Test
     void newRefusalsAreNamedToo(Browser browser) {
         open(browser, "Search", "");
         assertThat(browser.see(".wrong-now a", "HTTP 429").getText()).contains("New error");
