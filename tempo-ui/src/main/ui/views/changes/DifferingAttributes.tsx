@@ -33,7 +33,7 @@ export function DifferingAttributes({ changes, sides, overlap, view }: Props) {
   return (
     <section class={running && !isInterim ? 'attributes older' : 'attributes'}>
       <h2>Attributes that differ</h2>
-      {failure !== undefined && <Problem failure={failure} />}
+      {failure !== undefined && <Problem failure={failure} part="Not compared" />}
       {failure === undefined && (running || shown.length === 0) && (
         <p class="hint">
           {running ? 'Comparing …' : 'No attribute sets the two sides apart, beyond chance and the outcome itself.'}

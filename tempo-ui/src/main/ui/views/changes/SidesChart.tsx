@@ -1,6 +1,7 @@
 import type { Sides } from '../../api/changes';
 import type { Release } from '../../api/releases';
 import { measurable } from '../../api/server';
+import { Problem } from '../../parts/Parts';
 import { boundsIn, selectionParameters, type Selection } from '../../query/selection';
 import { againstOf, isEarlierTime } from '../../query/sides';
 import { useAnswer } from '../../state/answer';
@@ -16,11 +17,14 @@ export function SidesChart({
   range,
   sides,
   releases,
+  isCompared,
 }: {
   view: View;
   range: Range;
   sides: Sides | undefined;
   releases: Release[];
+  /** Whether the comparison has an answer. If it fails too, its message stands for both. */
+  isCompared: boolean;
 }) {
   const counted = countedBy(view.q ?? '');
   const {
@@ -31,9 +35,12 @@ export function SidesChart({
     async (signal, show) => densityOf(counted, counted.field, (await measurable(range)).range, signal, show),
     [counted.all, range],
   );
-  // An interim chart lacks the errors, so it does not stay.
-  if (!density || failure !== undefined) {
-    return running ? <div class="durations older" /> : null;
+  if (!density) {
+    return running ? (
+      <div class="durations older" />
+    ) : isCompared && failure !== undefined ? (
+      <Problem failure={failure} part="No chart" />
+    ) : null;
   }
   const against = againstOf(view);
   const choose = (selection: Selection) => {

@@ -72,7 +72,13 @@ function Comparison({ address, range }: { address: View; range: Range }) {
           )}
         </div>
       )}
-      <SidesChart view={view} range={range} sides={sides} releases={releases.value ?? []} />
+      <SidesChart
+        view={view}
+        range={range}
+        sides={sides}
+        releases={releases.value ?? []}
+        isCompared={value !== undefined}
+      />
       {isComparable && (
         <div class={running ? 'comparison older' : 'comparison'}>
           {/* After a pipeline, TraceQL reaches only the selected spans, and not the rest of their traces. */}

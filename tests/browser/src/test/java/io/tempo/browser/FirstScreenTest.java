@@ -103,6 +103,15 @@ class FirstScreenTest {
     }
 
     @Test
+    void theChartOfChangesSaysThatItFailed(Browser browser) {
+        open(browser, "Changes", "histogram");
+        browser.see(".problem", "No chart: busy");
+        browser.run("window.refused = ''");
+        browser.click(".problem button", "Try again");
+        browser.see(".durations svg", "");
+    }
+
+    @Test
     void newRefusalsAreNamedToo(Browser browser) {
         open(browser, "Search", "");
         assertThat(browser.see(".wrong-now a", "HTTP 429").getText()).contains("New error");
