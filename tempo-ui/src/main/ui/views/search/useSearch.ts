@@ -102,8 +102,10 @@ export function useSearch(
         if (view.q && last.traces?.length) {
           rememberQuery(view.q);
         }
+        // A settled page lacks only spans that are unusually late.
+        const pauses = earlier ? AGAIN_MILLIS.slice(-1) : AGAIN_MILLIS;
         // The results stay as they are if this fails.
-        complete(request, last.traces ?? [], own.signal, (latest) =>
+        complete(request, last.traces ?? [], pauses, own.signal, (latest) =>
           setState((old) => ({
             ...old,
             answer: { ...old.answer, traces: old.answer.traces?.map((trace) => latest.get(trace.traceID) ?? trace) },
@@ -188,10 +190,11 @@ function appended({ traces = [] }: SearchAnswer, page: SearchAnswer): FoundTrace
   return [...traces, ...(page.traces ?? []).filter(({ traceID }) => !known.has(traceID))];
 }
 
-/** Refetches recent traces, and updates their rows. No row is added or removed. */
+/** Refetches recent traces after each pause, and updates their rows. No row is added or removed. */
 async function complete(
   request: SearchRequest,
   found: FoundTrace[],
+  pauses: number[],
   signal: AbortSignal,
   onChange: (latest: Map<string, FoundTrace>) => void,
 ): Promise<void> {
@@ -201,7 +204,7 @@ async function complete(
     start: Math.max(request.range.start, Math.min(start, request.range.end - 1)),
     end: request.range.end,
   };
-  for (const millis of young.length > 0 ? AGAIN_MILLIS : []) {
+  for (const millis of young.length > 0 ? pauses : []) {
     await new Promise((resolve) => setTimeout(resolve, millis));
     const latest = new Map(
       (await tracesOf({ ...request, range, limit: 2 * request.limit }, signal)).map((trace) => [trace.traceID, trace]),
