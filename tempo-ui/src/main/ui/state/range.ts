@@ -32,3 +32,15 @@ export function secondsOf(length: string): number | undefined {
 export function latestOf({ start, end }: Range): Range {
   return { start: end - Math.ceil((end - start) / 4), end };
 }
+
+/** Applications send their spans every few seconds, so those of this last time may be missing. */
+export const ARRIVING_SECONDS = 10;
+/** With more of a step in that time, its count is clearly too low. */
+const MOST_ARRIVING = 0.25;
+
+/** How many steps of a range, from the first on, have nearly all their spans. They are given by their ends. */
+export function settledSteps(ends: number[], { start }: Range): number {
+  const settled = Date.now() / 1000 - ARRIVING_SECONDS;
+  const first = ends.findIndex((end, i) => end - settled > MOST_ARRIVING * (end - (ends[i - 1] ?? start)));
+  return first < 0 ? ends.length : first;
+}

@@ -8,6 +8,7 @@ import { sidesOf } from '../../query/sides';
 import { useAnswer } from '../../state/answer';
 import { latestOf, type Range } from '../../state/range';
 import { linkTo, type View } from '../../state/url';
+import { periodOf, type Period } from './period';
 
 const MOST_LINES = 3;
 /** Of a longer range, only the end says something about the present. */
@@ -27,6 +28,7 @@ interface Line {
   since: string;
   text: string;
   page: View;
+  finding?: Finding;
 }
 
 /** The first lines of *Errors* and *Changes* that still apply at the end of a range; nothing if there are none. */
@@ -36,7 +38,9 @@ export function WrongNow({ range: { start, end }, tenant }: { range: Range; tena
     async (signal, show) => {
       const { groups } = await errorGroupsOf('', range, signal);
       show(linesOf(groups, [], range));
-      return linesOf(groups, (await changesOf(sidesOf({}, range)!, signal)).findings, range);
+      const all = linesOf(groups, (await changesOf(sidesOf({}, range)!, signal)).findings, range);
+      show(all);
+      return Promise.all(all.map((line) => withPeriod(line, range, signal)));
     },
     [start, end, tenant],
     { inBackground: true },
@@ -57,11 +61,20 @@ export function WrongNow({ range: { start, end }, tenant }: { range: Range; tena
   );
 }
 
-function timesOf({ firstUnixMs, lastUnixMs }: ErrorGroup, { end }: Range): string {
-  const [first, last] = [time(firstUnixMs), time(lastUnixMs)];
-  if (lastUnixMs >= 1000 * (end - QUIET_SECONDS)) {
+/** A line of a change keeps the time that was compared if its own cannot be found. */
+async function withPeriod(line: Line, range: Range, signal: AbortSignal): Promise<Line> {
+  const period = line.finding && (await periodOf(line.finding, range, signal).catch(() => undefined));
+  return period ? { ...line, since: timesOf(period, range) } : line;
+}
+
+function timesOf({ start, end = Infinity }: Period, range: Range): string {
+  // The range has an hour at most, so the time of day is enough.
+  const clock = (seconds: number) => time(1000 * seconds).slice(-'00:00:00'.length);
+  const first = clock(start);
+  if (end >= range.end - QUIET_SECONDS) {
     return `since ${first}`;
   }
+  const last = clock(end);
   return first === last ? `at ${first}` : `from ${first} to ${last}`;
 }
 
@@ -74,7 +87,7 @@ function linesOf(groups: ErrorGroup[], findings: Finding[], range: Range): Line[
   const current = groups.filter((group) => hit(group) > 0 && group.lastUnixMs >= 1000 * now.start);
   const ofError = (group: ErrorGroup): Line => ({
     label: TRENDS[group.trend],
-    since: `${count(hit(group), 'request')} ${timesOf(group, range)}`,
+    since: `${count(hit(group), 'request')} ${timesOf({ start: group.firstUnixMs / 1000, end: group.lastUnixMs / 1000 }, range)}`,
     // The end of a long line is cut, so the message comes before the operation.
     text: `${group.service}: ${group.message || group.exceptionType || 'no message'} · ${withPeer(group.operation, group.peer, group.message)}`,
     page: { p: 'errors' },
@@ -85,11 +98,12 @@ function linesOf(groups: ErrorGroup[], findings: Finding[], range: Range): Line[
       ({ kind, service }) =>
         WORSE[kind] && !(kind === 'errors' && newErrors.some((group) => group.service === service)),
     )
-    .map(({ kind, text }): Line => ({
-      label: WORSE[kind]!,
+    .map((finding): Line => ({
+      label: WORSE[finding.kind]!,
       since: `in the last ${duration(1e9 * (now.end - now.start))}`,
-      text,
+      text: finding.text,
       page: { p: 'changes' },
+      finding,
     }));
   return [...newErrors.map(ofError), ...changes, ...current.filter((group) => !isNew(group)).map(ofError)].slice(
     0,

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { search, tracesOf, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
 import { calculates, stagesOf, written } from '../../query/stages';
-import { rangeOf, type Range } from '../../state/range';
+import { ARRIVING_SECONDS, rangeOf, type Range } from '../../state/range';
 import { rememberQuery } from '../../state/recent';
 import { useRetries } from '../../state/retry';
 import type { View } from '../../state/url';
@@ -14,9 +14,8 @@ const KNOWN = ['name', 'resource.service.name', 'status'];
 /** SDKs export every five seconds, so a trace that ended less than this long ago may still be incomplete. */
 const YOUNG_MILLIS = 30_000;
 const AGAIN_MILLIS = [3000, 5000, 22_000];
-/** With more traces than this still arriving, a full list begins {@link SETTLED_SECONDS} before the newest. */
+/** With more traces than this still arriving, a full list begins {@link ARRIVING_SECONDS} before the newest. */
 const MOST_ARRIVING = 5;
-const SETTLED_SECONDS = 10;
 /** The traces that *Show more* adds. */
 const PAGE = 100;
 
@@ -174,12 +173,12 @@ async function settledPage(
   signal: AbortSignal,
 ): Promise<{ answer: SearchAnswer; range: Range } | undefined> {
   const newest = Math.max(...traces.map(startMillis));
-  const range = { start: request.range.start, end: Math.floor(newest / 1000) - SETTLED_SECONDS };
+  const range = { start: request.range.start, end: Math.floor(newest / 1000) - ARRIVING_SECONDS };
   let answer: SearchAnswer = {};
   for await (const soFar of range.end > range.start ? search({ ...request, range }, signal) : []) {
     answer = soFar;
   }
-  return answer.traces?.some((trace) => startMillis(trace) > 1000 * (range.end - SETTLED_SECONDS))
+  return answer.traces?.some((trace) => startMillis(trace) > 1000 * (range.end - ARRIVING_SECONDS))
     ? { answer, range }
     : undefined;
 }
