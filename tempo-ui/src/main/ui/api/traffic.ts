@@ -64,7 +64,9 @@ function isSampled(signal?: AbortSignal): Probe['sampled'] {
     ({ withThreshold }) => (probe.sampled = withThreshold > 0),
     (failure: Error) => {
       if (!signal?.aborted) {
-        reportNote(`The figures count only stored traces, which may be sampled: ${failure.message}`);
+        reportNote(
+          `The figures count only stored traces, which may be sampled. Run the query again to check: ${failure.message}`,
+        );
       }
       return false;
     },

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { labelOf, stepOf, type Exemplar, type Series, type Unit } from '../api/metrics';
 import type { Release } from '../api/releases';
 import { textOf, visible } from '../api/values';
-import type { Range } from '../state/range';
+import { settledSteps, type Range } from '../state/range';
 import { Store, useStore } from '../state/store';
 import { change, linkTo, show } from '../state/url';
 import { hueAt, paletteOf, type Colour } from './colour';
@@ -70,7 +70,10 @@ export function Chart({
   useEffect(() => () => cursor.set(undefined), []);
   const lines = useMemo(() => {
     const hue = paletteOf(series.flatMap((one) => serviceOf(one) ?? []));
-    return series.map((one, i) => lineOf(one, i, range, hue)).sort((a, b) => mean(b) - mean(a));
+    const whole = series.map((one, i) => lineOf(one, i, range, hue)).sort((a, b) => mean(b) - mean(a));
+    const settled = whole.map((line) => withoutArriving(line, range));
+    // The first spans of a new server are shown at once.
+    return unit === 'per second' && settled.some((line) => mean(line) > 0) ? settled : whole;
   }, [series, range]);
   // Series hidden in the legend are hidden in the chart, too.
   const listed = all ? lines : lines.slice(0, MOST);
@@ -357,6 +360,15 @@ function lineOf(series: Series, index: number, range: Range, hue: (service: stri
     values: samples.map(({ value }) => (quantile ? Number(value) || NaN : Number(value ?? 0))),
     exemplars: (series.exemplars ?? []).filter(({ timestampMs }) => Number(timestampMs) >= start),
   };
+}
+
+/** A rate would plunge in the steps whose spans are still arriving, as if an outage had ended. */
+function withoutArriving(line: Line, range: Range): Line {
+  const steps = settledSteps(
+    line.times.map((millis) => millis / 1000),
+    range,
+  );
+  return { ...line, times: line.times.slice(0, steps), values: line.values.slice(0, steps) };
 }
 
 function mean({ values }: Line): number {
