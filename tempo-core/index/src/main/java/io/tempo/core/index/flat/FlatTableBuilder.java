@@ -69,7 +69,10 @@ final class FlatTableBuilder {
 
     private record ResourceAttribute(String name, ByteStrings values, IntUnaryOperator numbers) {}
 
-    /** Adds the intrinsic fields. The pages of all columns will take at most {@code maxBytes}. */
+    /**
+     * Adds the intrinsic fields and the service. The pages of all columns will take at most {@code
+     * maxBytes}.
+     */
     FlatTableBuilder(TraceTable table, long maxBytes) {
         this.maxBytes = maxBytes;
         this.order = new FlatOrder(table);
@@ -90,6 +93,12 @@ final class FlatTableBuilder {
         FlatColumns.INTRINSICS.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue())
                 .forEach(field -> add(field.getValue(), intrinsic(table, field.getKey())));
+        // First, since other attributes may use up the distinct resources.
+        AttributeEntries services =
+                table.attributeEntries(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
+        if (services != null) {
+            addEntries(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME, services);
+        }
     }
 
     private void addTraces(TraceTable table) {
@@ -159,6 +168,12 @@ final class FlatTableBuilder {
     }
 
     void addAttribute(AttributeScope scope, String key, AttributeEntries entries) {
+        if (scope != AttributeScope.RESOURCE || !key.equals(TraceTable.SERVICE_NAME)) {
+            addEntries(scope, key, entries);
+        }
+    }
+
+    private void addEntries(AttributeScope scope, String key, AttributeEntries entries) {
         Optional<String> name = FlatColumns.name(scope, key);
         if (name.isEmpty() || entries.count() == 0) {
             return;

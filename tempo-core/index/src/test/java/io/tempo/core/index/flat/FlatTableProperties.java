@@ -160,6 +160,17 @@ final class FlatTableProperties {
         assertThat(compare("{ resource.absent = 1 } | rate()", AXIS)).isFalse();
     }
 
+    @Example
+    void keepTheServiceWhenAnotherAttributeUsesUpTheResources() throws IOException {
+        TestSpans spans = new TestSpans();
+        for (int trace = 1; trace <= DistinctResources.MAX + 100; trace++) {
+            spans.resource(Map.of("device", "d" + trace / 2, "service.name", "s" + trace % 2));
+            spans.begin(trace, 1, 0).time(START + trace, 1).end();
+        }
+        write(spans.columns(), 1 << 30);
+        assertThat(compare("{ } | rate() by (resource.service.name)", AXIS)).isTrue();
+    }
+
     /** Returns how many metrics queries a flat table has answered. */
     private int askAtRandom(Random random) throws IOException {
         int answered = 0;
