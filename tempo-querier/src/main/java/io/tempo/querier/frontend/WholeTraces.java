@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Looks up the few traces that a search has found in all places, and judges those again that have
@@ -157,25 +158,42 @@ final class WholeTraces {
     }
 
     private List<TraceLookup.Places> near(List<TraceMatch> matches) {
-        long from = Long.MAX_VALUE;
-        long to = Long.MIN_VALUE;
-        for (TraceMatch match : matches) {
-            from = Math.min(from, match.startNanos());
-            to = Math.max(to, match.startNanos() + match.durationNanos());
-        }
-        long earliest = from - REACH_NANOS;
-        long latest = to + REACH_NANOS;
+        List<Bounds> times = timesOf(matches);
         List<TraceLookup.Places> near = new ArrayList<>();
         for (Sources sources : session.sources()) {
             List<BlockMeta> blocks =
                     sources.blocks().stream()
-                            .filter(meta -> meta.overlaps(earliest, latest) || isCovered(meta))
+                            .filter(meta -> isNear(meta, times) || isCovered(meta))
                             .toList();
             near.add(
                     new TraceLookup.Places(
                             sources, sources.recent(), sources.partitions(), blocks));
         }
         return near;
+    }
+
+    /** Of a trace that a wrong clock has stretched, only the ends and the query's time count. */
+    private List<Bounds> timesOf(List<TraceMatch> matches) {
+        List<Bounds> ranges = new ArrayList<>();
+        List<Bounds> ends = new ArrayList<>();
+        for (TraceMatch match : matches) {
+            long start = match.startNanos();
+            long end = start + match.durationNanos();
+            if (Place.isStretched(new Bounds(start, end))) {
+                ends.add(new Bounds(start, start));
+                ends.add(new Bounds(end, end));
+                start = Math.max(start, task.startNanos());
+                end = Math.min(end, task.endNanos());
+            }
+            ranges.add(new Bounds(start, end));
+        }
+        return Stream.concat(ranges.stream().reduce(Bounds::union).stream(), ends.stream())
+                .toList();
+    }
+
+    private static boolean isNear(BlockMeta block, List<Bounds> times) {
+        Bounds own = Place.timesOf(block);
+        return times.stream().anyMatch(some -> Place.areNear(own, some));
     }
 
     private boolean isCovered(BlockMeta block) {

@@ -141,6 +141,32 @@ final class LargeStoreTest {
         }
     }
 
+    @Test
+    void aTraceWhoseRootIsOf1970MakesNoQueryReadOtherDays() throws Exception {
+        IndexKit kit = new IndexKit();
+        BlockMeta past = kit.write(request(new TestSpans(), 1, START - 5 * DAY).columns());
+        TestSpans spans = new TestSpans();
+        spans.begin(2, 1, 0).time(MINUTE, 2).end();
+        spans.begin(2, 2, 1).time(START, 1).end();
+        BlockMeta today = kit.write(spans.columns());
+        kit.indexes.indexNewBlock(today, IndexKit.MEMORY_BYTES);
+        try (IndexKit.Server server = kit.server()) {
+            SearchTask recent =
+                    new SearchTask(
+                            new SearchTask.Question.TraceQlQuery("{ }"),
+                            new SearchTask.Limits(START - MINUTE, START + MINUTE, 20, 0, 1 << 20));
+            assertThat(server.frontend.search(FrontendKit.query(), recent, unwanted()).traces())
+                    .hasSize(1);
+            assertThat(server.reads.take()).noneMatch(key -> key.contains(past.blockId() + "/"));
+        }
+        try (IndexKit.Server server = kit.server()) {
+            long start = START - 5 * DAY - MINUTE;
+            metrics(server, "{ } > { } | count_over_time()", start, start + 15 * MINUTE);
+            assertThat(server.reads.take())
+                    .noneMatch(key -> key.endsWith(today.blockId() + "/data.parquet"));
+        }
+    }
+
     private static TestSpans request(TestSpans spans, long trace, long start) {
         spans.begin(trace, 1, 0).time(start, 2).end();
         spans.begin(trace, 2, 1).time(start, 1).end();
