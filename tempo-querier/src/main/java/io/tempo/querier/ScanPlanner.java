@@ -50,7 +50,7 @@ final class ScanPlanner {
     /** Traces are few if they are at most one in so many. */
     private static final int FEW = 24;
 
-    /** A filter is tried if it is expected to pass at most so many spans for each trace. */
+    /** A filter is tried if it passes at most so many spans for each trace. */
     private static final double MAX_PROBED_ROWS = 2;
 
     private final Task.OfTables<?> task;
@@ -139,7 +139,7 @@ final class ScanPlanner {
         if (flat.isPresent() && fetch(index, flat.get())) {
             return new Flat(flat.get(), "answered from the flat table and attributes of the block");
         }
-        return new Scan("scanned: no flat table has its columns or a rare condition");
+        return new Scan("scanned: no flat table answers the query, and no condition is known to be rare");
     }
 
     private static boolean fetch(BlockIndexReader index, FlatScan scan) {
@@ -154,7 +154,8 @@ final class ScanPlanner {
     private Optional<Plan> byFlatTable(
             BlockIndexReader index, int rowGroup, List<Probe> probes, TraceTable table) {
         for (Probe probe : probes) {
-            if (probe.scan.expectedRows() <= MAX_PROBED_ROWS * table.traceCount()
+            double maxRows = MAX_PROBED_ROWS * table.traceCount();
+            if (index.read(_ -> Optional.of(probe.scan.passesAtMost(maxRows))).orElse(false)
                     && fetch(index, probe.scan)) {
                 BitSet traces = probe.scan.traces();
                 partTests.addFilter(probe.filter, table, traces);

@@ -82,6 +82,35 @@ final class NewBlocksTest {
         }
     }
 
+    @Test
+    void aRareValueIsFoundFirstAlthoughItsAttributeHasFewValuesOrNoScope() throws Exception {
+        TestSpans spans = new TestSpans();
+        Random random = new Random(1);
+        for (int trace = 1; trace <= 4000; trace++) {
+            for (int span = 1; span <= 12; span++) {
+                boolean isRare = trace % 1000 == 0 && span == 2;
+                spans.begin(trace, span, span - 1)
+                        .time(START + trace * 1_000_000L, 1)
+                        .attribute("region", isRare ? "pole" : random.nextBoolean() ? "eu" : "us")
+                        .attribute("device", isRare ? "lost" : "d" + random.nextInt())
+                        .end();
+            }
+        }
+        IndexKit kit = new IndexKit();
+        kit.write(spans.columns());
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            for (String rare : List.of("span.region = `pole`", ".device = `lost`")) {
+                String query = "{ " + rare + " } > { } | count_over_time()";
+                MetricsAnswer answer = metrics(server, query);
+                assertThat(answer.work().work().spans()).as(rare).isLessThan(1000);
+                assertThat(values(answer))
+                        .isNotEmpty()
+                        .isEqualTo(values(metrics(server, query + " with (index=false)")));
+            }
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     void theIndexTellsThatNoTraceWasSampled(Where where) throws Exception {

@@ -1,5 +1,7 @@
 package io.tempo.core.index.flat;
 
+import com.google.common.collect.Sets;
+
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexFile;
@@ -37,6 +39,12 @@ public final class FlatScan {
 
     /** A smaller row group is compared by a scan, which needs no sample. */
     private static final int LEAST_COMPARED_SPANS = 100_000;
+
+    /** The columns that say where a span is, which no filter tests. */
+    private static final Set<String> POSITIONS = Set.of(FlatColumns.TRACE, FlatColumns.POSITION);
+
+    /** Pages that are compressed so well cost a small part of a scan. */
+    private static final int COUNTED_ROWS_PER_BYTE = 4;
 
     private final FlatQuery query;
     private final TraceTable rowGroup;
@@ -134,6 +142,30 @@ public final class FlatScan {
         return spans() * filter.share();
     }
 
+    /**
+     * Whether at most so many rows pass the filter. The guess overrates a rare value among few, so
+     * the rows are counted if that takes little reading. Throws as {@link #open}.
+     */
+    public boolean passesAtMost(double maxRows) throws IOException {
+        if (expectedRows() <= maxRows) {
+            return true;
+        }
+        List<IndexPage> tested =
+                pagesOf(Sets.difference(names, POSITIONS), filter.chunks());
+        if (FlatPages.bytes(pages.reads(tested)) > spans() / COUNTED_ROWS_PER_BYTE) {
+            return false;
+        }
+        pages.fetch(tested);
+        long rows = 0;
+        for (int chunk : chunks(filter.chunks()).toArray()) {
+            rows += filter.rows().apply(chunk).cardinality();
+            if (rows > maxRows) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** The traces of the row group that have a span which may pass the filter. */
     public BitSet traces() {
         BitSet found = new BitSet();
@@ -149,8 +181,12 @@ public final class FlatScan {
 
     /** The query's dictionaries, and its pages of some chunks. */
     private List<IndexPage> pagesOf(long chunks) {
+        return pagesOf(names, chunks);
+    }
+
+    private List<IndexPage> pagesOf(Set<String> columns, long chunks) {
         Set<IndexPage> needed = new HashSet<>();
-        for (String name : names) {
+        for (String name : columns) {
             directory.dictionary(name).ifPresent(needed::add);
             chunks(chunks).forEach(chunk -> directory.numbers(name, chunk).ifPresent(needed::add));
         }

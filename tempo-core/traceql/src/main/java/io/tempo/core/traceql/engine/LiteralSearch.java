@@ -10,6 +10,7 @@ import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.Static;
@@ -22,7 +23,7 @@ import java.util.OptionalDouble;
 
 /**
  * Finds the few traces of a table that may match a query, by the literal text of one of its regular
- * expressions or words. Looking for it in the bytes of pages costs little more than decompressing
+ * expressions, words or unscoped attributes. Looking for it in the bytes of pages costs little more than decompressing
  * them. Immutable.
  */
 public final class LiteralSearch {
@@ -77,20 +78,25 @@ public final class LiteralSearch {
                         BinaryOperation(
                                 Operator operator,
                                 FieldExpression.Attribute field,
-                                Literal(Static.StringValue(String pattern), _),
-                                _)
-                && operator == Operator.REGEX) {
-            RequiredText text = RequiredText.of(pattern);
-            if (!text.mayMatch(new byte[0], 0, 0)) {
-                return Optional.of(
-                        new LiteralSearch(
-                                PlanColumns.of(field),
-                                new ValueProbe(text, OptionalDouble.empty()),
-                                pattern.length(),
-                                Optional.empty()));
-            }
+                                Literal(Static.StringValue(String text), _),
+                                _)) {
+            return probeOf(operator, field, text)
+                    .map(probe -> new LiteralSearch(PlanColumns.of(field), probe, text.length(), Optional.empty()));
         }
         return Optional.empty();
+    }
+
+    /** An equality with a scope is left to the flat table, which knows if its values are few. */
+    private static Optional<ValueProbe> probeOf(
+            Operator operator, FieldExpression.Attribute field, String text) {
+        if (operator == Operator.EQUAL && field.scope() == Scope.UNSCOPED && !text.isEmpty()) {
+            return Optional.of(ValueProbe.equalTo(text));
+        }
+        return operator == Operator.REGEX
+                ? Optional.of(RequiredText.of(text))
+                        .filter(required -> !required.mayMatch(new byte[0], 0, 0))
+                        .map(required -> new ValueProbe(required, OptionalDouble.empty()))
+                : Optional.empty();
     }
 
     /** The traces that may match; empty if the whole table is to be evaluated. */
