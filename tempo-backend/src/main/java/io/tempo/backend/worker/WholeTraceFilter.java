@@ -1,5 +1,7 @@
 package io.tempo.backend.worker;
 
+import com.google.common.collect.Lists;
+
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.TraceChoice;
 import io.tempo.core.block.BlockMeta;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Applies a filter to whole traces. The traces that a job's blocks share with each other or with
@@ -35,6 +38,9 @@ import java.util.function.BooleanSupplier;
  */
 final class WholeTraceFilter implements DropFilter {
     private static final Logger LOG = LoggerFactory.getLogger(WholeTraceFilter.class);
+
+    /** Their ids are in memory together, and a wrong clock can make all blocks neighbours. */
+    private static final int NEIGHBOURS_AT_A_TIME = 64;
 
     private final DropFilter filter;
     private final TraceIds split;
@@ -86,19 +92,22 @@ final class WholeTraceFilter implements DropFilter {
             List<Place> inputs, List<Place> others, BooleanSupplier interrupted)
             throws IOException {
         Bounds times = inputs.stream().map(Place::times).reduce(Bounds::union).orElseThrow();
-        List<Place> near = new ArrayList<>(inputs);
+        List<Place> near = new ArrayList<>();
         List<Place> far = new ArrayList<>();
         others.forEach(other -> (Place.areNear(times, other.times()) ? near : far).add(other));
-        SplitFinder.Found found =
-                SplitFinder.find(near, inputs.size(), Long.MAX_VALUE, ReadGate.OPEN, interrupted);
-        if (!found.failures().isEmpty()) {
-            Exception first = found.failures().getFirst();
-            throw new IOException(
-                    "looking for other parts of its traces failed: " + first.getMessage(), first);
-        }
         TraceChains<Place> chains = new TraceChains<>(far, Place::times);
-        for (int i = 0; i < near.size(); i++) {
-            chains.add(near.get(i), found.byPlace().get(i));
+        for (List<Place> some : near.isEmpty() ? List.of(near) : Lists.partition(near, NEIGHBOURS_AT_A_TIME)) {
+            List<Place> compared = Stream.concat(inputs.stream(), some.stream()).toList();
+            SplitFinder.Found found =
+                    SplitFinder.find(compared, inputs.size(), Long.MAX_VALUE, ReadGate.OPEN, interrupted);
+            if (!found.failures().isEmpty()) {
+                Exception first = found.failures().getFirst();
+                throw new IOException(
+                        "looking for other parts of its traces failed: " + first.getMessage(), first);
+            }
+            for (int i = 0; i < compared.size(); i++) {
+                chains.add(compared.get(i), found.byPlace().get(i));
+            }
         }
         for (var lookups = chains.next(); !lookups.isEmpty(); lookups = chains.next()) {
             for (var lookup : lookups.entrySet()) {
