@@ -20,6 +20,7 @@ final class JavaFinder {
     private static final List<String> PARENTS =
             List.of(
                     "/usr/lib/jvm",
+                    "/usr/lib64/jvm",
                     "/usr/java",
                     "/opt",
                     "/opt/java",
@@ -27,6 +28,12 @@ final class JavaFinder {
                     "/Library/Java/JavaVirtualMachines",
                     "$HOME/Library/Java/JavaVirtualMachines",
                     "$HOME/.sdkman/candidates/java",
+                    "/opt/homebrew/opt/openjdk/libexec",
+                    "/usr/local/opt/openjdk/libexec",
+                    "$HOME/.gradle/jdks",
+                    "$HOME/.jbang/cache/jdks",
+                    "$HOME/.asdf/installs/java",
+                    "$HOME/.local/share/mise/installs/java",
                     "$HOME/.jdks",
                     "$USERPROFILE/.jdks",
                     "$ProgramFiles/Java",
