@@ -139,7 +139,8 @@ final class ScanPlanner {
         if (flat.isPresent() && fetch(index, flat.get())) {
             return new Flat(flat.get(), "answered from the flat table and attributes of the block");
         }
-        return new Scan("scanned: no flat table answers the query, and no condition is known to be rare");
+        return new Scan(
+                "scanned: no flat table answers the query, and no condition is known to be rare");
     }
 
     private static boolean fetch(BlockIndexReader index, FlatScan scan) {

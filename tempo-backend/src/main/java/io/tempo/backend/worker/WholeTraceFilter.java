@@ -96,14 +96,17 @@ final class WholeTraceFilter implements DropFilter {
         List<Place> far = new ArrayList<>();
         others.forEach(other -> (Place.areNear(times, other.times()) ? near : far).add(other));
         TraceChains<Place> chains = new TraceChains<>(far, Place::times);
-        for (List<Place> some : near.isEmpty() ? List.of(near) : Lists.partition(near, NEIGHBOURS_AT_A_TIME)) {
+        for (List<Place> some :
+                near.isEmpty() ? List.of(near) : Lists.partition(near, NEIGHBOURS_AT_A_TIME)) {
             List<Place> compared = Stream.concat(inputs.stream(), some.stream()).toList();
             SplitFinder.Found found =
-                    SplitFinder.find(compared, inputs.size(), Long.MAX_VALUE, ReadGate.OPEN, interrupted);
+                    SplitFinder.find(
+                            compared, inputs.size(), Long.MAX_VALUE, ReadGate.OPEN, interrupted);
             if (!found.failures().isEmpty()) {
                 Exception first = found.failures().getFirst();
                 throw new IOException(
-                        "looking for other parts of its traces failed: " + first.getMessage(), first);
+                        "looking for other parts of its traces failed: " + first.getMessage(),
+                        first);
             }
             for (int i = 0; i < compared.size(); i++) {
                 chains.add(compared.get(i), found.byPlace().get(i));

@@ -150,8 +150,7 @@ public final class FlatScan {
         if (expectedRows() <= maxRows) {
             return true;
         }
-        List<IndexPage> tested =
-                pagesOf(Sets.difference(names, POSITIONS), filter.chunks());
+        List<IndexPage> tested = pagesOf(Sets.difference(names, POSITIONS), filter.chunks());
         if (FlatPages.bytes(pages.reads(tested)) > spans() / COUNTED_ROWS_PER_BYTE) {
             return false;
         }

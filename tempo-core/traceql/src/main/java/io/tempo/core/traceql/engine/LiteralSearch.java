@@ -23,8 +23,8 @@ import java.util.OptionalDouble;
 
 /**
  * Finds the few traces of a table that may match a query, by the literal text of one of its regular
- * expressions, words or unscoped attributes. Looking for it in the bytes of pages costs little more than decompressing
- * them. Immutable.
+ * expressions, words or unscoped attributes. Looking for it in the bytes of pages costs little more
+ * than decompressing them. Immutable.
  */
 public final class LiteralSearch {
     /** A table with fewer pages is evaluated at once. */
@@ -74,14 +74,20 @@ public final class LiteralSearch {
                                             Optional.of(word).filter(SearchWords::hasIds)));
         }
         if (condition
-                        instanceof
-                        BinaryOperation(
-                                Operator operator,
-                                FieldExpression.Attribute field,
-                                Literal(Static.StringValue(String text), _),
-                                _)) {
+                instanceof
+                BinaryOperation(
+                        Operator operator,
+                        FieldExpression.Attribute field,
+                        Literal(Static.StringValue(String text), _),
+                        _)) {
             return probeOf(operator, field, text)
-                    .map(probe -> new LiteralSearch(PlanColumns.of(field), probe, text.length(), Optional.empty()));
+                    .map(
+                            probe ->
+                                    new LiteralSearch(
+                                            PlanColumns.of(field),
+                                            probe,
+                                            text.length(),
+                                            Optional.empty()));
         }
         return Optional.empty();
     }
