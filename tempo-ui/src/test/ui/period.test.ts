@@ -56,4 +56,5 @@ test('steps are unsettled while much of them may still arrive', () => {
   equal(settled(400, 300, 0), 3);
   equal(settled(20, 15, 10, 5, 0), 3);
   equal(settled(700, 640, 637), 3);
+  equal(settledSteps([now - 40, now - 30], { start: now - 50, end: now - 30 }), 1);
 });

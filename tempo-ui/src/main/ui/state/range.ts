@@ -1,4 +1,4 @@
-import type { View } from './url';
+import { currentView, type View } from './url';
 
 /** A time range in unix seconds. */
 export interface Range {
@@ -37,10 +37,14 @@ export function latestOf({ start, end }: Range): Range {
 export const ARRIVING_SECONDS = 10;
 /** With more of a step in that time, its count is clearly too low. */
 const MOST_ARRIVING = 0.25;
+const LONGEST_ANSWER_SECONDS = 120;
 
 /** How many steps of a range, from the first on, have nearly all their spans. They are given by their ends. */
-export function settledSteps(ends: number[], { start }: Range): number {
-  const settled = Date.now() / 1000 - ARRIVING_SECONDS;
+export function settledSteps(ends: number[], { start, end: last }: Range): number {
+  const now = Date.now() / 1000;
+  // A range that ends now ended when it was asked for, and a busy server answers much later.
+  const asked = !currentView().end && now - last < LONGEST_ANSWER_SECONDS ? last : now;
+  const settled = asked - ARRIVING_SECONDS;
   const first = ends.findIndex((end, i) => end - settled > MOST_ARRIVING * (end - (ends[i - 1] ?? start)));
   return first < 0 ? ends.length : first;
 }
