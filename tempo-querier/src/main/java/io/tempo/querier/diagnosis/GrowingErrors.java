@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * Counts the errors of both sides of a comparison, and draws traces for each operation that has
@@ -74,7 +75,7 @@ final class GrowingErrors {
         List<String> warnings =
                 new ArrayList<>(
                         StratifiedSample.unexplained(
-                                now.fill(grown, current, TRACES, TRACES, this::drawBoth)));
+                                now.fill(grown, current, TRACES, TRACES, (strata, size, extent) -> drawBoth(strata, size, extent).current())));
         drawSuccesses(Set.copyOf(grown));
         Map<Stratum, Double> trafficOfRare = Map.of();
         if (sides.current().canBeCounted()
@@ -137,24 +138,38 @@ final class GrowingErrors {
                 operations.add(Stratum.of(request.root()));
             }
         }
-        List<Stratum> rare = rare(now, List.copyOf(operations), TRACES / 2);
+        List<Stratum> rareNow = rare(now, List.copyOf(operations), TRACES / 2);
+        drawSuccesses(rareNow, now, sides.current(), Sides.Samples::current);
+        rareNow.forEach(operations::remove);
+        List<Stratum> rareBefore = rare(before, List.copyOf(operations), TRACES / 2);
+        drawSuccesses(rareBefore, before, sides.baseline(), Sides.Samples::baseline);
+    }
+
+    /** Draws from both sides, until one of them has enough traces of its rare operations. */
+    private void drawSuccesses(
+            List<Stratum> rare,
+            StratifiedSample side,
+            Selection selection,
+            Function<Sides.Samples, Sample> ofSide)
+            throws InterruptedException {
         if (!rare.isEmpty()) {
-            SpanCounts calls = calls(sides.current().everything(), rare);
-            StratifiedSample unbiased = new StratifiedSample(now.uniform());
+            SpanCounts calls = calls(selection.everything(), rare);
+            StratifiedSample unbiased = new StratifiedSample(side.uniform());
             unbiased.fill(
                     calls.strata(),
                     calls,
                     TRACES / 2,
                     TRACES / 2,
                     (strata, size, extent) -> {
-                        Sample drawn = drawBoth(strata, size, extent);
-                        now.add(drawn, strata);
-                        return drawn;
+                        Sides.Samples drawn = drawBoth(strata, size, extent);
+                        now.add(drawn.current(), strata);
+                        return ofSide.apply(drawn);
                     });
         }
     }
 
-    private Sample drawBoth(List<Stratum> strata, int size, SampleExtent extent)
+    /** Adds the baseline's traces to its sample. */
+    private Sides.Samples drawBoth(List<Stratum> strata, int size, SampleExtent extent)
             throws InterruptedException {
         Sides part = sides.spans("{ " + Stratum.condition(strata) + " }", "");
         Sides.Samples drawn =
@@ -162,6 +177,6 @@ final class GrowingErrors {
                         new Sample.Request(part.current(), DetailsHint.CALLS, size, 1)
                                 .from(extent));
         before.add(drawn.baseline(), strata);
-        return drawn.current();
+        return drawn;
     }
 }

@@ -338,6 +338,20 @@ class ChangesTest {
     }
 
     @Test
+    void routesThatWereRareAndFailAsOftenAsBeforeAreNoFindingOfErrors() throws Exception {
+        SpanSource source = new SpanSource();
+        for (long second : List.of(BEFORE, NOW)) {
+            source.add(second, 8000, server("web", 5));
+            int factor = second == NOW ? 10 : 1;
+            for (int route = 0; route < 16; route++) {
+                Call grown = server("web", 5).named("route " + route);
+                source.add(second, 24 * factor, grown).add(second, 6 * factor, grown.failing("busy"));
+            }
+        }
+        assertThat(findings(source)).noneMatch(text -> text.contains("failed"));
+    }
+
+    @Test
     void manyRareRoutesThatFailAsAlwaysAreNoFinding() throws Exception {
         SpanSource source = new SpanSource();
         for (long second : List.of(BEFORE, NOW)) {
