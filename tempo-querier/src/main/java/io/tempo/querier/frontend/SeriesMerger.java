@@ -15,6 +15,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -47,14 +48,14 @@ final class SeriesMerger implements Merger {
         BlockSelection selection = session.selector().open(session.blocks(), task);
         Predicate<BlockMeta> answered = addRollups(selection);
         selection.exclude(task.condition());
-        List<PlannedJob> scans =
-                session
-                        .newestFirst(
-                                task, selection, session.config().metrics().targetBytesPerJob())
-                        .stream()
-                        .filter(job -> job.job().scope().block().filter(answered).isEmpty())
-                        .map(job -> job.with(job.job().subset().within(task.subset())))
-                        .toList();
+        List<PlannedJob> scans = new ArrayList<>();
+        for (PlannedJob job : session.newestFirst(task, selection, session.config().metrics().targetBytesPerJob())) {
+            if (job.job().scope().block().filter(answered).isPresent()) {
+                session.query().explanation().skipped(job, "its rollup answered");
+            } else {
+                scans.add(job.with(job.job().subset().within(task.subset())));
+            }
+        }
         session.run(
                 task.needsWholeTraces() ? withJoins(scans, answered) : scans,
                 this,
