@@ -75,7 +75,13 @@ final class GrowingErrors {
         List<String> warnings =
                 new ArrayList<>(
                         StratifiedSample.unexplained(
-                                now.fill(grown, current, TRACES, TRACES, (strata, size, extent) -> drawBoth(strata, size, extent).current())));
+                                now.fill(
+                                        grown,
+                                        current,
+                                        TRACES,
+                                        TRACES,
+                                        (strata, size, extent) ->
+                                                drawBoth(strata, size, extent).current())));
         drawSuccesses(Set.copyOf(grown));
         Map<Stratum, Double> trafficOfRare = Map.of();
         if (sides.current().canBeCounted()

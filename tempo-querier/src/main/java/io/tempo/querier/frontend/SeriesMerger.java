@@ -49,7 +49,9 @@ final class SeriesMerger implements Merger {
         Predicate<BlockMeta> answered = addRollups(selection);
         selection.exclude(task.condition());
         List<PlannedJob> scans = new ArrayList<>();
-        for (PlannedJob job : session.newestFirst(task, selection, session.config().metrics().targetBytesPerJob())) {
+        for (PlannedJob job :
+                session.newestFirst(
+                        task, selection, session.config().metrics().targetBytesPerJob())) {
             if (job.job().scope().block().filter(answered).isPresent()) {
                 session.query().explanation().skipped(job, "its rollup answered");
             } else {

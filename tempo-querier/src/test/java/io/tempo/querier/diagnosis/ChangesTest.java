@@ -345,7 +345,8 @@ class ChangesTest {
             int factor = second == NOW ? 10 : 1;
             for (int route = 0; route < 16; route++) {
                 Call grown = server("web", 5).named("route " + route);
-                source.add(second, 24 * factor, grown).add(second, 6 * factor, grown.failing("busy"));
+                source.add(second, 24 * factor, grown)
+                        .add(second, 6 * factor, grown.failing("busy"));
             }
         }
         assertThat(findings(source)).noneMatch(text -> text.contains("failed"));
