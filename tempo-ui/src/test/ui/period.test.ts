@@ -27,6 +27,13 @@ test('a change has its own start, and an end if it is over', () => {
   );
 });
 
+test('the peaks of a change are not its start', () => {
+  equal(
+    period('more_calls', (minute) => (minute < 48 ? 1 : minute < 51 ? 10 : 26)),
+    { start: 48 * 60 },
+  );
+});
+
 test('steps without spans do not end a slowdown', () => {
   equal(
     period('slower', (minute) => (minute % 2 ? 0 : minute >= 50 ? 0.4 : 0.02)),

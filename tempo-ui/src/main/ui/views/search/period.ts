@@ -31,9 +31,10 @@ export interface Period {
 /** The run of steps that differs most from the others, and ends in the last quarter of the range. */
 export function periodIn({ samples = [] }: Series, range: Range, kind: Finding['kind']): Period | undefined {
   const ends = samples.map(({ timestampMs }) => Number(timestampMs) / 1000);
+  // Square roots, since high values vary more, and their peaks would otherwise be the period.
   const steps = samples
     .slice(0, settledSteps(ends, range))
-    .map(({ value }, i) => ({ start: ends[i - 1] ?? range.start, end: ends[i]!, value: Number(value) || 0 }))
+    .map(({ value }, i) => ({ start: ends[i - 1] ?? range.start, end: ends[i]!, value: Math.sqrt(Number(value) || 0) }))
     // A step without spans has no duration.
     .filter(({ value }) => value > 0 || kind !== 'slower');
   const total = steps.reduce((sum, { value }) => sum + value, 0);
@@ -46,7 +47,7 @@ export function periodIn({ samples = [] }: Series, range: Range, kind: Finding['
       const means = [sum / within, (total - sum) / others];
       const [high, low] = (kind === 'fewer_calls' ? means.reverse() : means) as [number, number];
       const explained = ((high - low) ** 2 * within * others) / steps.length;
-      if (high > LEAST_FACTOR * low && explained > best && steps[last]!.end > latestOf(range).start) {
+      if (high > Math.sqrt(LEAST_FACTOR) * low && explained > best && steps[last]!.end > latestOf(range).start) {
         best = explained;
         period = { start: steps[first]!.start, end: last < steps.length - 1 ? steps[last]!.end : undefined };
       }
