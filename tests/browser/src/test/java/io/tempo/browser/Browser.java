@@ -226,7 +226,7 @@ final class Browser implements AutoCloseable {
         return ((List<?>) driver.executeScript(script)).stream().map(String::valueOf).toList();
     }
 
-    private void awaitIdle() {
+    void awaitIdle() {
         new WebDriverWait(driver, HANGS, Duration.ofMillis(50))
                 .withMessage(() -> "the page is still loading: " + text())
                 .until(d -> (Boolean) driver.executeScript(IS_IDLE));

@@ -33,6 +33,7 @@ class Screenshots {
             browser.open(tempo.address("/"));
             browser.see(".summary", "failed");
             browser.see(".release", "");
+            browser.see(".wrong-now", "More calls since");
             save(browser, "search.png");
             browser.click("nav a", "Errors");
             browser.click(".error-groups > li:nth-child(2) button", "Who is hit");
@@ -63,6 +64,7 @@ class Screenshots {
     }
 
     private static void save(Browser browser, String name) throws IOException {
+        browser.awaitIdle();
         Files.write(FOLDER.resolve(name), browser.picture());
     }
 }
