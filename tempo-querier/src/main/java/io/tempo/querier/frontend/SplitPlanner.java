@@ -6,7 +6,6 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
-import io.tempo.core.index.search.IndexSearch.Window;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TraceOrder;
@@ -112,10 +111,8 @@ final class SplitPlanner {
                     session.selector()
                             .mayOverlap(
                                     stretched,
-                                    new Window(
-                                            Math.max(0, task.startNanos() - reach),
-                                            LongMath.saturatedAdd(task.endNanos(), reach),
-                                            task.window().overlap()));
+                                    Math.max(0, task.startNanos() - reach),
+                                    LongMath.saturatedAdd(task.endNanos(), reach));
         }
         List<PlaceShare> targets =
                 where(

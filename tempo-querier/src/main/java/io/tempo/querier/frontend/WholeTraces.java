@@ -21,6 +21,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -41,6 +42,9 @@ final class WholeTraces {
 
     /** And if they are close in time, so that few more blocks are asked for each. */
     private static final int CLOSE_BATCH = 1024;
+
+    /** A longer trace has a span with a wrong clock, and no parts in the years between. */
+    private static final long MAX_PLAUSIBLE_NANOS = TimeUnit.DAYS.toNanos(30);
 
     private final QuerySession session;
     private final TraceLookup lookup;
@@ -179,7 +183,7 @@ final class WholeTraces {
         for (TraceMatch match : matches) {
             long start = match.startNanos();
             long end = start + match.durationNanos();
-            if (Place.isStretched(new Bounds(start, end))) {
+            if (match.durationNanos() > MAX_PLAUSIBLE_NANOS) {
                 ends.add(new Bounds(start, start));
                 ends.add(new Bounds(end, end));
                 start = Math.max(start, task.startNanos());

@@ -22,6 +22,7 @@ import io.tempo.querier.job.TagValuesTask;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -119,7 +120,7 @@ final class LargeStoreTest {
     }
 
     @Test
-    void aSpanOf1970MakesNoQueryReadOtherDays() throws Exception {
+    void aSpanOf1970MakesNoSearchReadOtherDays() throws Exception {
         IndexKit kit = new IndexKit();
         BlockMeta past = kit.write(request(new TestSpans(), 1, START - 5 * DAY).columns());
         BlockMeta today =
@@ -142,7 +143,7 @@ final class LargeStoreTest {
     }
 
     @Test
-    void aTraceWhoseRootIsOf1970MakesNoQueryReadOtherDays() throws Exception {
+    void aTraceWhoseRootIsOf1970MakesNoSearchReadOtherDays() throws Exception {
         IndexKit kit = new IndexKit();
         BlockMeta past = kit.write(request(new TestSpans(), 1, START - 5 * DAY).columns());
         TestSpans spans = new TestSpans();
@@ -159,11 +160,24 @@ final class LargeStoreTest {
                     .hasSize(1);
             assertThat(server.reads.take()).noneMatch(key -> key.contains(past.blockId() + "/"));
         }
+    }
+
+    @Test
+    void aLongTraceKeepsThePartInItsMiddle() throws Exception {
+        IndexKit kit = new IndexKit();
+        long middle = START - DAY;
+        TestSpans root = new TestSpans();
+        root.begin(1, 1, 0).name("flow").time(START - 2 * DAY, 2 * DAY).end();
+        kit.write(root.columns());
+        TestSpans child = new TestSpans();
+        child.begin(1, 2, 1).time(middle, 1).end();
+        kit.write(child.columns());
+        kit.indexAll();
         try (IndexKit.Server server = kit.server()) {
-            long start = START - 5 * DAY - MINUTE;
-            metrics(server, "{ } > { } | count_over_time()", start, start + 15 * MINUTE);
-            assertThat(server.reads.take())
-                    .noneMatch(key -> key.endsWith(today.blockId() + "/data.parquet"));
+            String query = "{ name = `flow` } > { } | count_over_time()";
+            assertThat(metrics(server, query, middle - MINUTE, middle + MINUTE).series())
+                    .flatMap(series -> Arrays.stream(series.values()).boxed().toList())
+                    .contains(1.0);
         }
     }
 

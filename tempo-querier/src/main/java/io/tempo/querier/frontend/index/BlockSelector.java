@@ -7,6 +7,7 @@ import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
+import io.tempo.core.index.search.IndexSearch.Overlap;
 import io.tempo.core.index.search.IndexSearch.Window;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -111,10 +112,10 @@ public final class BlockSelector {
         return selection::isScanned;
     }
 
-    /** Tells those of some blocks that may have data in a window. */
-    public Predicate<BlockMeta> mayOverlap(List<BlockMeta> blocks, Window window)
+    /** Tells those of some blocks that may have traces between two times, in unix nanoseconds. */
+    public Predicate<BlockMeta> mayOverlap(List<BlockMeta> blocks, long startNanos, long endNanos)
             throws InterruptedException {
-        BlockSelection selection = open(blocks, window);
+        BlockSelection selection = open(blocks, new Window(startNanos, endNanos, Overlap.TRACES));
         selection.exclude(Condition.ALWAYS);
         return selection::isScanned;
     }
