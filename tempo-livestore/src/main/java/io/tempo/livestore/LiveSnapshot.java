@@ -6,12 +6,15 @@ import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 
 import java.lang.ref.WeakReference;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /**
  * A segment as it was at one moment. Queries that see this moment share its table until it
@@ -24,6 +27,9 @@ final class LiveSnapshot implements LivePart {
 
     /** Null once this has expired. */
     private volatile SpanColumns held;
+
+    /** The ids of its traces once it has expired: high halves, low halves. */
+    private volatile long[][] evictedIds;
 
     private final int traceCount;
     private final int spanCount;
@@ -66,7 +72,28 @@ final class LiveSnapshot implements LivePart {
 
     /** Frees the columns, as soon as running scans of them have ended. */
     void expire() {
-        held = null;
+        SpanColumns columns = held;
+        if (columns != null) {
+            evictedIds =
+                    new long[][] {
+                        Arrays.copyOf(columns.traceIdHigh, traceCount),
+                        Arrays.copyOf(columns.traceIdLow, traceCount)
+                    };
+            held = null;
+        }
+    }
+
+    @Override
+    public Optional<TraceIds> evictedTraces() {
+        long[][] ids = evictedIds;
+        if (ids == null) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                TraceIds.of(
+                        IntStream.range(0, traceCount)
+                                .mapToObj(t -> new TraceId(ids[0][t], ids[1][t]))
+                                .toList()));
     }
 
     boolean isExpired() {

@@ -110,6 +110,8 @@ class RetainedColumnsTest {
                     .hasMessageContaining("ingest needed the memory");
             assertThat(((BlockPart) oldest.readable()).reader().table(0).spanCount())
                     .isEqualTo(SPANS);
+            assertThat(oldest.evictedTraces())
+                    .contains(((BlockPart) oldest.readable()).reader().traceIds(0));
             assertEachOnce(kit.everywhere(), keys(pushed.toArray(byte[][]::new)));
         } finally {
             views.forEach(RecentView::close);

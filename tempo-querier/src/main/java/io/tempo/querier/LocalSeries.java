@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Scheduler;
 import com.google.common.primitives.Ints;
 
+import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
@@ -18,7 +19,6 @@ import io.tempo.querier.job.SeriesTask;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.Function;
 
 /**
@@ -35,7 +35,7 @@ final class LocalSeries {
 
     private final Cache<Key, CachedResult> results;
 
-    private record Key(UUID block, Object question) {}
+    private record Key(BlockIdentity block, Object question) {}
 
     LocalSeries(MemoryPool pool) {
         results =
@@ -68,7 +68,7 @@ final class LocalSeries {
         List<String> unreadable = new ArrayList<>();
         for (RecentPart part : parts) {
             JobResult result =
-                    part instanceof BlockPart ? cached(task, part, scan) : scan.apply(part);
+                    part instanceof BlockPart block ? cached(task, block, scan) : scan.apply(part);
             all.add(task.answerOf(result).series());
             job.hold(all.memoryBytes());
             work = work.plus(result.work());
@@ -78,8 +78,8 @@ final class LocalSeries {
     }
 
     private JobResult cached(
-            SeriesTask task, RecentPart block, Function<RecentPart, JobResult> scan) {
-        Key key = new Key(block.blockId(), task.key());
+            SeriesTask task, BlockPart block, Function<RecentPart, JobResult> scan) {
+        Key key = new Key(block.meta().identity(), task.key());
         CachedResult known = results.getIfPresent(key);
         if (known != null && known.holdsFor(task)) {
             return known.resultFor(task);

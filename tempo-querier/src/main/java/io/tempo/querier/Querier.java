@@ -168,7 +168,7 @@ public final class Querier implements JobRunner {
     }
 
     private void visit(TableRun run, Scope.StoredBlock stored) {
-        if (run.isPast(stored.meta().endNanos())) {
+        if (run.isPast(stored.meta().startsByNanos())) {
             return;
         }
         BlockReader block;

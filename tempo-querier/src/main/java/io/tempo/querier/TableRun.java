@@ -65,6 +65,9 @@ final class TableRun {
     private final Map<String, Integer> steps = new HashMap<>();
     private int tables;
 
+    /** The traces that the visitor leaves out. */
+    private TraceIds skipped;
+
     /** As {@link JobResult#starts}. */
     private Optional<Bounds> starts = Optional.empty();
 
@@ -76,7 +79,7 @@ final class TableRun {
         this.literal = LiteralSearch.of(task.partFilters());
         this.planner = new ScanPlanner(task, subset, job, partTests, stats);
         this.visitor = task.begin(job);
-        visitor.skip(subset.without());
+        skip(subset.without());
         this.job = job;
         this.scheduler = scheduler;
     }
@@ -113,15 +116,39 @@ final class TableRun {
     }
 
     void visit(RecentPart part) {
-        if (isPast(part.endNanos())) {
+        if (isPast(part instanceof BlockPart block ? block.meta().startsByNanos() : part.endNanos())) {
             return;
         }
-        switch (part.readable()) {
+        RecentPart now = part.readable();
+        TraceIds before = skipped;
+        if (part instanceof LivePart live) {
+            live.evictedTraces().ifPresent(had -> skip(before.union(arrivedSince(live, had))));
+        }
+        switch (now) {
             case LivePart live ->
                     scanOrDivide(
                             _ -> sampled(live.table()), LIVE_SPAN_BYTES * live.spanCount(), false);
             case BlockPart block ->
                     visit(new Scope.LocalBlock(block, 0, block.rowGroupCount()));
+        }
+        skip(before);
+    }
+
+    private void skip(TraceIds traces) {
+        skipped = traces;
+        visitor.skip(traces);
+    }
+
+    /** Nobody has looked for the other parts of these traces, so they must not be judged. */
+    private TraceIds arrivedSince(LivePart evicted, TraceIds had) {
+        try {
+            job.begin(Purpose.SCAN, LIVE_SPAN_BYTES * evicted.spanCount());
+            return Place.of(evicted).ids(0).filter(id -> !had.contains(id));
+        } catch (IOException | UncheckedIOException e) {
+            unreadable.add(e);
+            return TraceIds.NONE;
+        } finally {
+            job.end();
         }
     }
 
@@ -255,9 +282,9 @@ final class TableRun {
         List<TraceIds> byPart =
                 new PartsRun(job, unreadable).split(places, all.size(), Long.MAX_VALUE);
         TraceIds split = TraceIds.union(byPart).filter(id -> !subset.without().contains(id));
-        visitor.skip(subset.without().union(split));
+        skip(subset.without().union(split));
         wanted.forEach(this::visit);
-        visitor.skip(TraceIds.NONE);
+        skip(TraceIds.NONE);
         TraceIds drawn = split.filter(subset.sample()::contains);
         join(
                 TraceBatches.shares(

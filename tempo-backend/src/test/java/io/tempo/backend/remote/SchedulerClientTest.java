@@ -211,6 +211,7 @@ class SchedulerClientTest {
                 List.of(),
                 1,
                 List.of(new UUID(1, number)),
-                List.of());
+                List.of(),
+                0);
     }
 }

@@ -59,7 +59,7 @@ class ManyBlocksTest {
             Instant end = world.clock.instant();
             received.add(end);
             server.store.publish(
-                    meta(UUID.randomUUID(), new BlockLineage(end, end, 0, List.of()), 1));
+                    meta(UUID.randomUUID(), new BlockLineage(end, end, 0, 0, List.of()), 1));
             pass(server, TRICKLE);
             mergeMetas(server);
 
@@ -110,7 +110,8 @@ class ManyBlocksTest {
                 List.of(),
                 1,
                 lineage.replaces(),
-                List.of());
+                List.of(),
+                0);
     }
 
     @Test

@@ -211,19 +211,21 @@ final class JobPlanner {
                     newest.blockId().toString(),
                     0,
                     newest.startNanos(),
-                    newest.endNanos(),
+                    newest.startsByNanos(),
                     bytes);
         }
         long start = Long.MAX_VALUE;
+        long end = Long.MIN_VALUE;
         for (BlockMeta meta : blocks) {
             start = Math.min(start, meta.startNanos());
+            end = Math.max(end, meta.startsByNanos());
         }
         return new PlannedJob(
                 new Job(tenant, task, new Scope.Places(List.of(), blocks)),
                 Scope.Places.name(blocks),
                 0,
                 start,
-                newest.endNanos(),
+                end,
                 bytes);
     }
 
@@ -242,7 +244,7 @@ final class JobPlanner {
                             meta.blockId().toString(),
                             from,
                             meta.startNanos(),
-                            meta.endNanos(),
+                            meta.startsByNanos(),
                             bytesPerRowGroup * (to - from)));
         }
     }

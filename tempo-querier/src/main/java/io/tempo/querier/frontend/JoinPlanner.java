@@ -120,14 +120,21 @@ final class JoinPlanner {
         jobs.add(jobOn(task, shares, PlaceShare.timesOf(shares)));
     }
 
-    /** A job on some places, whose traces start within some times. */
+    /**
+     * A job on some places, whose traces start within some times, or have a clock that is ahead.
+     */
     static PlannedJob jobOn(Task<?> task, List<PlaceShare> shares, Bounds times) {
+        long end =
+                shares.stream()
+                        .flatMap(share -> share.place().block().stream())
+                        .mapToLong(BlockMeta::latestStartNanos)
+                        .reduce(times.max(), Math::max);
         return new PlannedJob(
                 new Job(shares.getFirst().tenant(), task, new Scope.Shares(shares)),
                 Scope.Shares.NAME,
                 0,
                 times.min(),
-                times.max(),
+                end,
                 0);
     }
 }

@@ -8,6 +8,7 @@ import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.model.TenantId;
@@ -41,7 +42,7 @@ public final class ResultCache {
     /** Of a key, an entry and the cache's node, without the answer, the question and the blocks. */
     private static final int ENTRY_BYTES = 500;
 
-    private static final int BLOCK_BYTES = 40;
+    private static final int BLOCK_BYTES = 72;
 
     /** A result that takes more than this part of the cache is not kept. */
     private static final int MAX_ENTRY_PART = 8;
@@ -52,18 +53,18 @@ public final class ResultCache {
     private volatile long maxBytes;
 
     /** A question, and where a job's data begins. */
-    private record Key(TenantId tenant, Object question, UUID block, int rowGroup) {}
+    private record Key(TenantId tenant, Object question, BlockIdentity block, int rowGroup) {}
 
     /**
      * The data of a job.
      *
      * @param toRowGroup the one after the last; 0 for several blocks, which are read whole
      */
-    private record Data(List<UUID> blocks, int fromRowGroup, int toRowGroup) {
+    private record Data(List<BlockIdentity> blocks, int fromRowGroup, int toRowGroup) {
 
         static Data of(Scope scope) {
             if (scope instanceof Scope.LocalBlock(BlockPart part, int from, int to)) {
-                return new Data(List.of(part.blockId()), from, to);
+                return new Data(List.of(part.meta().identity()), from, to);
             }
             if (scope instanceof Scope.Shares all) {
                 return new Data(
@@ -74,8 +75,8 @@ public final class ResultCache {
                         0);
             }
             return scope instanceof Scope.StoredBlock(BlockMeta meta, int from, int to, _)
-                    ? new Data(List.of(meta.blockId()), from, to)
-                    : new Data(ids(((Scope.Places) scope).blocks()), 0, 0);
+                    ? new Data(List.of(meta.identity()), from, to)
+                    : new Data(identities(((Scope.Places) scope).blocks()), 0, 0);
         }
 
         Key key(Job job) {
@@ -140,13 +141,13 @@ public final class ResultCache {
      * should share a job again, however the planner would group them now.
      */
     int blocksOfResult(TenantId tenant, Task.OfTables<?> task, List<BlockMeta> candidates) {
-        Key key = new Key(tenant, task.key(), candidates.getFirst().blockId(), 0);
-        Entry entry = task.usesIndex() ? entries.asMap().get(key) : null;
+        Key key = new Key(tenant, task.key(), candidates.getFirst().identity(), 0);
+        Entry entry = task.isCacheable() ? entries.asMap().get(key) : null;
         if (entry == null || !entry.result.holdsFor(task)) {
             return 0;
         }
         int count = Math.min(entry.data.blocks.size(), candidates.size());
-        return entry.data.blocks.equals(ids(candidates.subList(0, count))) ? count : 0;
+        return entry.data.blocks.equals(identities(candidates.subList(0, count))) ? count : 0;
     }
 
     /** Keeps a result if it is complete; the arguments are as for {@link CachedResult}. */
@@ -196,13 +197,13 @@ public final class ResultCache {
     private boolean isCached(Job job) {
         return maxBytes > 0
                 && (job.task() instanceof Task.OfTables<?> task
-                        ? task.usesIndex()
+                        ? task.isCacheable()
                         : job.task() instanceof Task.FindSplit)
                 && isOfBlocks(job.scope())
                 && blocks.isCurrent(job.tenant());
     }
 
-    /** A local block has the id and the content of its stored copy. */
+    /** A local block shares its results with a stored copy of the same identity. */
     private static boolean isOfBlocks(Scope scope) {
         return scope instanceof Scope.Shares all
                 ? all.shares().stream().allMatch(share -> isOfBlocks(share.place()))
@@ -221,15 +222,20 @@ public final class ResultCache {
 
     private boolean isLive(TenantId tenant, Entry entry) {
         return blocks.isCurrent(tenant)
-                && entry.data.blocks.stream().allMatch(blocks.blocks(tenant)::isLive);
+                && entry.data.blocks.stream()
+                        .map(BlockIdentity::blockId)
+                        .allMatch(blocks.blocks(tenant)::isLive);
     }
 
-    private static List<UUID> ids(List<BlockMeta> metas) {
-        return metas.stream().map(BlockMeta::blockId).toList();
+    private static List<BlockIdentity> identities(List<BlockMeta> metas) {
+        return metas.stream().map(BlockMeta::identity).toList();
     }
 
     /** The blocks of which it has results. */
     List<UUID> blocks() {
-        return entries.asMap().values().stream().flatMap(e -> e.data.blocks.stream()).toList();
+        return entries.asMap().values().stream()
+                .flatMap(e -> e.data.blocks.stream())
+                .map(BlockIdentity::blockId)
+                .toList();
     }
 }

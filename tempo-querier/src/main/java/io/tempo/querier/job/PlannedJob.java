@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * @param place the block, or the block that live data is going to be
  * @param rowGroup the first, 0 for live data
  * @param startNanos no span of it starts earlier; unix time
- * @param endNanos no span of it ends later
+ * @param endNanos no trace of it starts later
  * @param bytes how much data it looks at, roughly; 0 for live data
  */
 public record PlannedJob(
@@ -81,7 +81,7 @@ public record PlannedJob(
                 meta.blockId().toString(),
                 0,
                 meta.startNanos(),
-                Math.min(endNanos, meta.endNanos()),
+                Math.min(endNanos, meta.startsByNanos()),
                 meta.size());
     }
 }

@@ -35,6 +35,8 @@ import java.util.function.Supplier;
  */
 public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
+    private static final Predicate<TraceId> ANY_TRACE = _ -> true;
+
     private final Question question;
     private final Limits limits;
     private final TraceSearch search;
@@ -86,7 +88,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @throws io.tempo.core.traceql.TraceQlException if the query is none that finds spans
      */
     public SearchTask(Question question, Limits limits) {
-        this(question, limits, 0, id -> true, Optional.empty(), Set.of());
+        this(question, limits, 0, ANY_TRACE, Optional.empty(), Set.of());
     }
 
     private SearchTask(
@@ -221,6 +223,11 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     @Override
     public boolean usesIndex() {
         return usesIndex;
+    }
+
+    @Override
+    public boolean isCacheable() {
+        return usesIndex && since == 0 && wanted.equals(ANY_TRACE);
     }
 
     @Override

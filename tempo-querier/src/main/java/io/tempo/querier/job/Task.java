@@ -53,6 +53,11 @@ public sealed interface Task<A extends Answer> {
         /** Whether indexes and cached results may be used; false with {@code index=false}. */
         boolean usesIndex();
 
+        /** Whether results may be cached: only if {@link #key} has all that they depend on. */
+        default boolean isCacheable() {
+            return usesIndex();
+        }
+
         /** What a row group must have to change the answer. */
         Condition condition();
 

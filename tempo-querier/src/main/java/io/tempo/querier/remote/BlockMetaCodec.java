@@ -51,6 +51,7 @@ final class BlockMetaCodec {
                 .setTotalRecords(meta.totalRecords())
                 .setBloomShards(meta.bloomShards())
                 .addAllBloomChecksums(meta.bloomChecksums())
+                .setLatestStartNanos(meta.latestStartNanos())
                 .setFooterSize(meta.footerSize())
                 .setReplicationFactor(meta.replicationFactor())
                 .setDedicatedColumns(listed(WRITTEN.get(meta.dedicatedColumns()), job))
@@ -94,7 +95,8 @@ final class BlockMetaCodec {
                 READ.get(job.getDedicatedColumns(meta.getDedicatedColumns())),
                 meta.getReplicationFactor(),
                 List.of(),
-                meta.getBloomChecksumsList());
+                meta.getBloomChecksumsList(),
+                meta.getLatestStartNanos());
     }
 
     private static Instant time(long seconds, int nanos) {

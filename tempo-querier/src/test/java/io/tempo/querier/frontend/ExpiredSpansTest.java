@@ -8,17 +8,25 @@ import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
+import io.tempo.core.testing.TestSpans;
 import io.tempo.querier.Querier;
+import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.remote.MemoryPart;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Queries whose recent spans leave memory before they are read. */
@@ -38,6 +46,97 @@ final class ExpiredSpansTest {
 
         assertThat(answer.work().unreadable()).isEmpty();
         assertThat(spans(answer)).isEqualTo(FrontendKit.SPANS);
+    }
+
+    @Test
+    void aPartThatArrivesAfterTheSplitTracesWereFoundIsNoTraceOfItsOwn() throws Exception {
+        long time = FrontendKit.CLOCK.instant().minusSeconds(1).toEpochMilli() * 1_000_000;
+        TestSpans stored = new TestSpans();
+        stored.begin(1, 1, 0).name("parent").time(time, 1).end();
+        TestSpans segment = new TestSpans();
+        segment.begin(2, 1, 0).name("child").time(time, 1).end();
+        MemoryPart before = new MemoryPart(new UUID(3, 2), segment.columns());
+        TestSpans grown = new TestSpans();
+        grown.begin(2, 1, 0).name("child").time(time, 1).end();
+        grown.begin(1, 2, 1).name("child").time(time, 1).end();
+        MemoryPart after = new MemoryPart(before.blockId(), grown.columns());
+        AtomicBoolean evicted = new AtomicBoolean();
+        LivePart part = new Growing(before, after, evicted);
+        RecentView view = new FixedView(Set.of(part.blockId()), List.of(part), () -> {});
+        FrontendKit kit = new FrontendKit(new RecentSource.InProcess(_ -> view), 1L << 30);
+        kit.store(new UUID(3, 1), stored.columns());
+        JobRunner querier =
+                (job, control) -> {
+                    evicted.compareAndSet(false, job.task() instanceof SearchTask);
+                    return new Querier(kit.store).run(job, control);
+                };
+
+        try (var _ = new LocalWorkers(kit.queue, querier, 2);
+                JobQueue _ = kit.queue) {
+            SearchTask orphans =
+                    FrontendKit.search("{ name = \"parent\" } !> { name = \"child\" }", 10);
+            assertThat(
+                            kit.frontend
+                                    .search(FrontendKit.query(), orphans, PartialAnswers.unwanted())
+                                    .traces())
+                    .extracting(trace -> trace.traceId().low())
+                    .containsExactly(2L);
+        }
+    }
+
+    /** A segment that has got more spans by the time it is evicted. */
+    private record Growing(LivePart before, LivePart after, AtomicBoolean evicted)
+            implements LivePart {
+        @Override
+        public RecentPart readable() {
+            return evicted.get() ? after : before;
+        }
+
+        @Override
+        public Optional<TraceIds> evictedTraces() {
+            return Optional.of(TraceIds.of(List.of(before.table().traceId(0))))
+                    .filter(_ -> evicted.get());
+        }
+
+        @Override
+        public UUID blockId() {
+            return before.blockId();
+        }
+
+        @Override
+        public long startNanos() {
+            return before.startNanos();
+        }
+
+        @Override
+        public long endNanos() {
+            return before.endNanos();
+        }
+
+        @Override
+        public int traceCount() {
+            return before.traceCount();
+        }
+
+        @Override
+        public int spanCount() {
+            return before.spanCount();
+        }
+
+        @Override
+        public TraceTable table() {
+            return before.table();
+        }
+
+        @Override
+        public boolean contains(TraceId id) {
+            return before.contains(id);
+        }
+
+        @Override
+        public SpanColumns find(TraceId id) {
+            return before.find(id);
+        }
     }
 
     /** Counts the spans of stored blocks, and of one in memory that expires in the first views. */

@@ -304,4 +304,39 @@ final class ResultCacheTest {
         }
         assertThat(kit.results.blocks()).hasSizeBetween(1, 40);
     }
+
+    @Test
+    void aSearchAmongSomeTracesLeavesNothing() throws Exception {
+        start(FrontendKit.SMALL_JOBS);
+        SearchTask all = FrontendKit.search("{ }", 1000);
+        kit.frontend.search(FrontendKit.query(), all.among(_ -> false), PartialAnswers.unwanted());
+
+        assertThat(
+                        kit.frontend
+                                .search(FrontendKit.query(), all, PartialAnswers.unwanted())
+                                .traces())
+                .hasSize(FrontendKit.TRACES);
+    }
+
+    /** A restored volume has an earlier state of a block, until the stored one supersedes it. */
+    @Test
+    void aBlockWithTheSameIdAndOtherContentIsReadAgain() throws Exception {
+        start(FrontendKit.SMALL_JOBS);
+        String query = "{ name = \"first\" } > { name = \"second\" }";
+        TestSpans parent = new TestSpans();
+        parent.begin(1, 1, 0).name("first").time(END - SECOND, 1).end();
+        kit.store(new UUID(3, 1), parent.columns());
+        TestSpans snapshot = new TestSpans();
+        for (int trace = 2; trace < 5; trace++) {
+            snapshot.begin(trace, 1, 0).name("second").time(END - SECOND, 1).end();
+        }
+        UUID id = new UUID(3, 2);
+        kit.store(id, snapshot.columns());
+        assertThat(search(query, 10, START, END)).doesNotContain("TraceMatch");
+
+        snapshot.begin(1, 2, 1).name("second").time(END - SECOND, 1).end();
+        kit.store(id, snapshot.columns());
+
+        assertThat(search(query, 10, START, END)).contains("TraceMatch");
+    }
 }

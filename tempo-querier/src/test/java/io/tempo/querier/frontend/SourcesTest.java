@@ -144,7 +144,8 @@ class SourcesTest {
                 List.of(),
                 1,
                 List.of(replaces),
-                List.of());
+                List.of(),
+                0);
     }
 
     @Test

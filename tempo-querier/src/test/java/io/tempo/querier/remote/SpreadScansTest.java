@@ -137,7 +137,8 @@ class SpreadScansTest {
                         List.of(),
                         1,
                         List.of(),
-                        List.of());
+                        List.of(),
+                        0);
         return new Job(tenant, FrontendKit.search("{}", 1), new Scope.StoredBlock(meta, 0, 1));
     }
 

@@ -11,6 +11,7 @@ import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.recent.RecentData;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -30,6 +31,7 @@ public final class SteppedLiveStore implements AutoCloseable {
     private final Clock clock;
     private final Map<Path, byte[]> snapshot = new HashMap<>();
     private LiveStore store;
+    private LiveStore.Backend backend;
 
     public SteppedLiveStore(Path volume, ObjectStore objects, Clock clock)
             throws IOException, InterruptedException {
@@ -41,17 +43,28 @@ public final class SteppedLiveStore implements AutoCloseable {
 
     private void start() throws IOException, InterruptedException {
         BlockStore blocks = new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20));
+        backend = new LiveStore.Backend(blocks, new BlockList(clock));
         store =
                 new LiveStore(
                         settings,
                         TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
-                        new LiveStore.Backend(blocks, new BlockList(clock)),
+                        backend,
                         clock,
                         new SimpleMeterRegistry(),
                         LiveStore.Seams.real(settings, false),
                         new Sharing.Alone());
         store.start();
         assertThat(store.awaitIdle(LiveStoreKit.LONG)).isTrue();
+    }
+
+    /** The store and the block list since the last start. */
+    public LiveStore.Backend backend() {
+        return backend;
+    }
+
+    /** What queries read, until the next start. */
+    public RecentData recent() {
+        return store;
     }
 
     /** Returns when the span is acknowledged. */

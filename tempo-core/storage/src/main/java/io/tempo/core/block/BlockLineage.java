@@ -12,10 +12,12 @@ import java.util.UUID;
  *
  * @param start of the earliest input, as its meta says
  * @param end of the latest input, as its meta says
+ * @param latestStartNanos the highest {@link BlockMeta#latestStartNanos} of the inputs
  * @param level compaction level of the merged block
  * @param replaces the inputs, and the blocks that these replaced
  */
-public record BlockLineage(Instant start, Instant end, int level, List<UUID> replaces) {
+public record BlockLineage(
+        Instant start, Instant end, long latestStartNanos, int level, List<UUID> replaces) {
 
     public BlockLineage {
         replaces = List.copyOf(replaces);
@@ -28,17 +30,19 @@ public record BlockLineage(Instant start, Instant end, int level, List<UUID> rep
     public static BlockLineage of(List<BlockMeta> inputs) {
         Instant start = inputs.getFirst().startTime();
         Instant end = inputs.getFirst().endTime();
+        long latestStart = 0;
         int level = 0;
         Set<UUID> replaces = new LinkedHashSet<>();
         for (BlockMeta input : inputs) {
             start = input.startTime().isBefore(start) ? input.startTime() : start;
             end = input.endTime().isAfter(end) ? input.endTime() : end;
+            latestStart = Math.max(latestStart, input.latestStartNanos());
             level = Math.max(level, input.compactionLevel());
             replaces.add(input.blockId());
         }
         for (BlockMeta input : inputs) {
             replaces.addAll(input.replaces());
         }
-        return new BlockLineage(start, end, level + 1, new ArrayList<>(replaces));
+        return new BlockLineage(start, end, latestStart, level + 1, new ArrayList<>(replaces));
     }
 }

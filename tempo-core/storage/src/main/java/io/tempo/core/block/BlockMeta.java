@@ -28,6 +28,8 @@ import java.util.UUID;
  *     finds both reads this one only. Those that are long gone may be missing; Tempo does not
  *     write any
  * @param bloomChecksums CRC-32C of each {@code bloom-n}; empty in blocks of Tempo and before 0.6
+ * @param latestStartNanos when the last trace starts, in unix nanoseconds, if that is after {@code
+ *     endTime}, as with a clock that is ahead; else 0, as in all blocks of Tempo and up to 0.6
  */
 public record BlockMeta(
         String format,
@@ -44,7 +46,8 @@ public record BlockMeta(
         List<DedicatedColumn> dedicatedColumns,
         int replicationFactor,
         List<UUID> replaces,
-        List<Integer> bloomChecksums) {
+        List<Integer> bloomChecksums,
+        long latestStartNanos) {
 
     /** The time that stands for "none": the first of January of the year 1. */
     public static final Instant ZERO_TIME = Instant.parse("0001-01-01T00:00:00Z");
@@ -95,7 +98,8 @@ public record BlockMeta(
                 dedicatedColumns,
                 replicationFactor,
                 List.of(),
-                List.of());
+                List.of(),
+                0);
     }
 
     /**
@@ -116,6 +120,15 @@ public record BlockMeta(
      */
     public long endNanos() {
         return nanos(endTime, endTime.getNano() == 0 ? 999_999_999 : 0);
+    }
+
+    /** No trace starts later than this, in unix nanoseconds. Its end is no such bound. */
+    public long startsByNanos() {
+        return Math.max(endNanos(), latestStartNanos);
+    }
+
+    public BlockIdentity identity() {
+        return new BlockIdentity(blockId, size, totalObjects);
     }
 
     /** Whether the time range that this states has anything of another, in unix nanoseconds. */
@@ -155,6 +168,7 @@ public record BlockMeta(
                 dedicatedColumns,
                 replicationFactor,
                 blocks,
-                bloomChecksums);
+                bloomChecksums,
+                latestStartNanos);
     }
 }

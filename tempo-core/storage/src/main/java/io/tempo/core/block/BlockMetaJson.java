@@ -60,6 +60,9 @@ public final class BlockMetaJson {
             ArrayNode checksums = node.putArray("bloomChecksums");
             meta.bloomChecksums().forEach(checksums::add);
         }
+        if (meta.latestStartNanos() != 0) {
+            node.put("latestStartNanos", meta.latestStartNanos());
+        }
         if (!meta.replaces().isEmpty()) {
             ArrayNode replaces = node.putArray("replaces");
             meta.replaces().forEach(id -> replaces.add(id.toString()));
@@ -115,7 +118,8 @@ public final class BlockMetaJson {
                 DedicatedColumns.fromJsonNode(node.path("dedicatedColumns")),
                 (int) number(node, "replicationFactor", Integer.MAX_VALUE),
                 replaces(node.path("replaces")),
-                node.path("bloomChecksums").valueStream().map(JsonNode::asInt).toList());
+                node.path("bloomChecksums").valueStream().map(JsonNode::asInt).toList(),
+                number(node, "latestStartNanos", Long.MAX_VALUE));
     }
 
     private static String format(JsonNode node) {

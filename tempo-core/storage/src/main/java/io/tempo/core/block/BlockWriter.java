@@ -205,6 +205,8 @@ public final class BlockWriter implements AutoCloseable {
         if (earliestEnd != null && end.isBefore(earliestEnd)) {
             end = earliestEnd;
         }
+        long latestStart = written.latestStartNanos();
+        boolean startsAfterEnd = !empty && Instant.EPOCH.plusNanos(latestStart).isAfter(end);
         return new BlockMeta(
                 spec.version().format(),
                 spec.blockId(),
@@ -220,7 +222,8 @@ public final class BlockWriter implements AutoCloseable {
                 spec.dedicatedColumns(),
                 REPLICATION_FACTOR,
                 lineage == null ? List.of() : lineage.replaces(),
-                bloomChecksums);
+                bloomChecksums,
+                lineage != null ? lineage.latestStartNanos() : startsAfterEnd ? latestStart : 0);
     }
 
     private Instant within(long unixNanos) {

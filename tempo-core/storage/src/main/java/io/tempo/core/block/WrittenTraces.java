@@ -21,6 +21,7 @@ final class WrittenTraces {
     private int inLastChunk = IDS_PER_CHUNK;
     private final List<TraceId> lastIds = new ArrayList<>();
     private long startNanos;
+    private long latestStartNanos;
     private long endNanos;
 
     /** Records a row group: some traces, by their positions in the layout. */
@@ -64,6 +65,7 @@ final class WrittenTraces {
 
     private void addTime(long start, long end) {
         startNanos = TraceSummaries.earlierStart(startNanos, start);
+        latestStartNanos = Math.max(latestStartNanos, start < 0 ? Long.MAX_VALUE : start);
         if (Long.compareUnsigned(end, endNanos) > 0) {
             endNanos = end;
         }
@@ -76,6 +78,11 @@ final class WrittenTraces {
     /** Earliest start of a trace in unix nanoseconds; those that start at 0 do not count. */
     long startNanos() {
         return startNanos;
+    }
+
+    /** Latest start of a trace in unix nanoseconds, at most {@link Long#MAX_VALUE}. */
+    long latestStartNanos() {
+        return latestStartNanos;
     }
 
     /** Latest end of a trace in unix nanoseconds. */

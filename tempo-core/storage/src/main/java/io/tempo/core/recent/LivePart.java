@@ -3,6 +3,9 @@ package io.tempo.core.recent;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+
+import java.util.Optional;
 
 /**
  * Spans in memory, as they were when the view was opened. If only views still hold them and ingest
@@ -16,6 +19,14 @@ public non-sealed interface LivePart extends RecentPart {
 
     /** The traces as a table, made now; for one thread. */
     TraceTable table();
+
+    /**
+     * The traces that it had, if it was evicted. What {@link #readable} gives instead can have more,
+     * which a query has not seen when it looked for split traces.
+     */
+    default Optional<TraceIds> evictedTraces() {
+        return Optional.empty();
+    }
 
     /** Whether there are spans of a trace; for asking about many traces. */
     boolean contains(TraceId id);

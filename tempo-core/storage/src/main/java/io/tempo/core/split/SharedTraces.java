@@ -1,5 +1,6 @@
 package io.tempo.core.split;
 
+import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.model.TraceIds;
 
 import java.util.HashMap;
@@ -7,7 +8,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 
 /**
  * The traces that a block shares with others. That never changes, so it is cached with the block's
@@ -16,27 +16,27 @@ import java.util.UUID;
  * @param compared the blocks for which this is known
  * @param byBlock only those that share any
  */
-record SharedTraces(Set<UUID> compared, Map<UUID, TraceIds> byBlock) {
+record SharedTraces(Set<BlockIdentity> compared, Map<BlockIdentity, TraceIds> byBlock) {
 
     static final SharedTraces UNKNOWN = new SharedTraces(Set.of(), Map.of());
 
     /** Empty if that block was not compared. */
-    Optional<TraceIds> with(UUID block) {
+    Optional<TraceIds> with(BlockIdentity block) {
         return compared.contains(block)
                 ? Optional.of(byBlock.getOrDefault(block, TraceIds.NONE))
                 : Optional.empty();
     }
 
     SharedTraces plus(SharedTraces more) {
-        Set<UUID> blocks = new HashSet<>(compared);
+        Set<BlockIdentity> blocks = new HashSet<>(compared);
         blocks.addAll(more.compared);
-        Map<UUID, TraceIds> traces = new HashMap<>(byBlock);
+        Map<BlockIdentity, TraceIds> traces = new HashMap<>(byBlock);
         traces.putAll(more.byBlock);
         return new SharedTraces(Set.copyOf(blocks), traces);
     }
 
     long memoryBytes() {
-        return 16L * compared.size()
+        return 48L * compared.size()
                 + byBlock.values().stream().mapToLong(ids -> 100 + ids.memoryBytes()).sum();
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.core.split;
 
+import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -134,7 +134,7 @@ public final class SplitFinder {
         }
 
         Optional<TraceIds> cachedWith(Side other) {
-            return other.block().flatMap(block -> cached.with(block.blockId()));
+            return other.block().flatMap(block -> cached.with(block.identity()));
         }
 
         /** Places that are no blocks come first, then small blocks that were never listed. */
@@ -355,14 +355,14 @@ public final class SplitFinder {
 
     private void remember(Side listed) throws IOException {
         if (listed.place instanceof BlockPlace place) {
-            Map<UUID, TraceIds> byBlock = new HashMap<>();
-            Set<UUID> compared = new HashSet<>();
+            Map<BlockIdentity, TraceIds> byBlock = new HashMap<>();
+            Set<BlockIdentity> compared = new HashSet<>();
             for (Side other : sides) {
                 if (other.rank > listed.rank && other.place instanceof BlockPlace block) {
-                    compared.add(block.meta().blockId());
+                    compared.add(block.meta().identity());
                     if (listed.shared.containsKey(other)) {
                         byBlock.put(
-                                block.meta().blockId(), TraceIds.union(listed.shared.get(other)));
+                                block.meta().identity(), TraceIds.union(listed.shared.get(other)));
                     }
                 }
             }

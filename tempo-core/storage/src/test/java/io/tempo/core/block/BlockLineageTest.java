@@ -56,6 +56,7 @@ class BlockLineageTest {
                 List.of(),
                 1,
                 replaces,
-                List.of());
+                List.of(),
+                0);
     }
 }

@@ -401,7 +401,7 @@ public final class BlockSelection {
 
     private long endNanos(BlockMeta meta) {
         Choice choice = choices.get(meta);
-        return Math.min(meta.endNanos(), choice == null ? Long.MAX_VALUE : choice.endNanos);
+        return Math.min(meta.startsByNanos(), choice == null ? Long.MAX_VALUE : choice.endNanos);
     }
 
     /** What the indexes have done so far. */

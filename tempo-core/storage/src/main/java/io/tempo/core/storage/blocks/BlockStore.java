@@ -263,6 +263,10 @@ public final class BlockStore implements AutoCloseable {
      */
     public BlockReader open(BlockMeta meta) throws IOException {
         BlockKey key = new BlockKey(meta.tenantId(), meta.blockId());
+        BlockReader known = readers.find(key);
+        if (known != null && !known.meta().identity().equals(meta.identity())) {
+            forget(new TenantId(meta.tenantId()), meta.blockId()); // another process rewrote it
+        }
         return readers.get(key, () -> BlockReader.open(meta, source(meta), columns));
     }
 

@@ -62,6 +62,9 @@ final class TenantIndexProtobuf {
             message.setDedicatedColumns(
                     ByteString.copyFromUtf8(DedicatedColumns.toJson(meta.dedicatedColumns())));
         }
+        if (meta.latestStartNanos() != 0) {
+            message.setLatestStartNanos(meta.latestStartNanos());
+        }
         if (!meta.replaces().isEmpty()) {
             message.setReplaces(bytes(meta.replaces()));
         }
@@ -163,7 +166,8 @@ final class TenantIndexProtobuf {
                 dedicatedColumns(meta.getDedicatedColumns().toStringUtf8(), blockId),
                 meta.getReplicationFactor(),
                 ids(meta.getReplaces()),
-                meta.getBloomChecksumsList());
+                meta.getBloomChecksumsList(),
+                meta.getLatestStartNanos());
     }
 
     private static void checkMeta(UUID blockId, String format, long... numbers)

@@ -566,7 +566,8 @@ class BlockListPollerTest {
                         List.of(),
                         1,
                         List.of(replaces),
-                        List.of());
+                        List.of(),
+                        0);
         String key = BlockStore.key(tenant, meta.blockId(), BlockStore.META);
         objects.put(key, BlockMetaJson.write(meta));
         return meta;

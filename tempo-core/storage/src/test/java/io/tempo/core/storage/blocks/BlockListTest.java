@@ -154,7 +154,8 @@ class BlockListTest {
                 merged.dedicatedColumns(),
                 merged.replicationFactor(),
                 Stream.of(inputs).map(BlockMeta::blockId).toList(),
-                List.of());
+                List.of(),
+                0);
     }
 
     @Test

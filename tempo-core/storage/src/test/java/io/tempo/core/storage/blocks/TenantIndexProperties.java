@@ -158,7 +158,8 @@ class TenantIndexProperties {
                 random.nextBoolean()
                         ? List.of()
                         : List.of(new UUID(random.nextLong(), 1), new UUID(2, random.nextLong())),
-                List.of(random.nextInt()));
+                List.of(random.nextInt()),
+                random.nextBoolean() ? 0 : random.nextLong(Long.MAX_VALUE));
     }
 
     private static Instant time(Random random) {
