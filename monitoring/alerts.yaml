@@ -139,6 +139,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Blocks of tenant {{ $labels.tenant }} pile up"
+      - alert: TempoBlocksNotMerged
+        expr: >-
+          max by (tenant) (tempodb_compaction_unmerged_age_seconds) > 7200
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "New blocks of tenant {{ $labels.tenant }} have not been merged for hours"
       - alert: TempoBlocksSetAside
         expr: >-
           max by (tenant) (tempo_backend_scheduler_blocks_set_aside) > 0

@@ -6,6 +6,7 @@ tests:
     input_series:
       - {series: 'tempodb_retention_held_blocks{tenant="a", cause="policy"}', values: 0x170 40x10}
       - {series: 'tempodb_retention_held_blocks{tenant="b", cause="policy"}', values: 0x180}
+      - {series: 'tempodb_compaction_unmerged_age_seconds{tenant="a"}', values: 3600+60x180}
       - {series: 'tempo_backend_scheduler_redactions_waiting{job="t"}', values: 1x180}
       - {series: 'tempo_backend_scheduler_active{job="t", instance="0"}', values: 0x180}
       - {series: 'tempo_backend_scheduler_active{job="t", instance="1"}', values: 1x180}
@@ -32,6 +33,7 @@ tests:
           - {labels: '{alertname="TempoPeerTakeoverFailing"}', value: 1}
           - {labels: '{alertname="TempoPeerSpansLost"}', value: 1}
           - {labels: '{alertname="TempoRetentionAboutToDelete"}', value: 1}
+          - {labels: '{alertname="TempoBlocksNotMerged"}', value: 1}
           - {labels: '{alertname="TempoRedactionBlocked"}', value: 1}
           - {labels: '{alertname="TempoAttributesTruncated"}', value: 1}
           - {labels: '{alertname="TempoLiveStoreMemoryFull"}', value: 1}

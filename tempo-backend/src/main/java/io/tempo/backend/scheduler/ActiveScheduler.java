@@ -515,6 +515,9 @@ final class ActiveScheduler {
             ledger.change(state -> state.withoutFailures(f -> f.isForgotten(now)));
         }
         context.metrics().watch(ledger.state(), context.blocks().tenants(), now);
+        for (TenantId tenant : context.blocks().tenants()) {
+            context.metrics().unmerged(tenant, merges.unmergedAge(tenant));
+        }
     }
 
     /** Exempts the blocks that end before a time from the default retention. */

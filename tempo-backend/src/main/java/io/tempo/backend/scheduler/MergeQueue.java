@@ -13,6 +13,7 @@ import io.tempo.backend.scheduler.state.Time;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -238,7 +239,7 @@ final class MergeQueue {
             }
         }
         Instant asOf = holds.trustedTime(tenant, policy);
-        List<Merge> merges = new ArrayList<>();
+        List<Merge> merges = mergesOfOverlaps(tenant, free);
         Set<BlockMeta> merged = new HashSet<>();
         List<BlockMeta> mergeable =
                 free.stream().filter(block -> !keptApart.contains(block.blockId())).toList();
@@ -262,6 +263,28 @@ final class MergeQueue {
         return new Offer(tenant, merges, live.size());
     }
 
+    /**
+     * Merges of blocks that have the same spans, whatever their sizes and times; a merge keeps each
+     * span once. Takes all such blocks out of {@code free}.
+     */
+    private List<Merge> mergesOfOverlaps(TenantId tenant, List<BlockMeta> free) {
+        List<Merge> merges = new ArrayList<>();
+        List<TenantBlocks.Overlap> overlaps = context.blocks().blocks(tenant).overlaps();
+        for (TenantBlocks.Overlap both : overlaps) {
+            List<BlockMeta> inputs = List.of(both.first(), both.second());
+            if (free.containsAll(inputs)
+                    && inputs.stream().map(BlockMeta::blockId).noneMatch(keptApart::contains)) {
+                Instant unchanged =
+                        Collections.min(
+                                inputs.stream().map(RewrittenBlocks::withoutExpired).toList());
+                merges.add(new Merge(tenant, inputs, null, unchanged));
+                free.removeAll(inputs);
+            }
+        }
+        overlaps.forEach(both -> free.removeAll(List.of(both.first(), both.second())));
+        return merges;
+    }
+
     /** The blocks of a tenant that would be merged now if all had joined the plan. */
     List<UUID> mergeable(TenantId tenant, SchedulerState state) {
         CompactionPolicy policy = context.policy().apply(tenant);
@@ -281,13 +304,24 @@ final class MergeQueue {
                 .toList();
     }
 
+    /** As {@link MergeSelection#unmergedAge}; callable from any thread. */
+    Duration unmergedAge(TenantId tenant) {
+        CompactionPolicy policy = context.policy().apply(tenant);
+        List<BlockMeta> live = context.blocks().blocks(tenant).live();
+        return policy.disabled()
+                ? Duration.ZERO
+                : MergeSelection.unmergedAge(live, limits(policy), context.time().now());
+    }
+
+    private MergeLimits limits(CompactionPolicy policy) {
+        MergeLimits limits = context.settings().limits();
+        return policy.window().isZero() ? limits : limits.withWindow(policy.window());
+    }
+
     /** Selects merges of those of a tenant's live blocks that are free. */
     private List<List<BlockMeta>> select(
             List<BlockMeta> live, List<BlockMeta> free, CompactionPolicy policy, Instant since) {
-        MergeLimits limits = context.settings().limits();
-        if (!policy.window().isZero()) {
-            limits = limits.withWindow(policy.window());
-        }
+        MergeLimits limits = limits(policy);
         Instant now = context.time().now();
         List<List<BlockMeta>> merges = new ArrayList<>();
         List<BlockMeta> large = free;

@@ -10,11 +10,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
@@ -24,7 +26,8 @@ import java.util.stream.Collectors;
  * <p>Blocks of the last day come first, low levels before high ones, so that many small blocks soon
  * become few. Older blocks follow, grouped by window alone, so that the rest of a window ends up
  * together. In both groups, new windows come before old ones and small blocks before large ones.
- * The window at the boundary between the two is skipped.
+ * The window at the boundary between the two is skipped; it is never the open one or the one
+ * before.
  *
  * <p>Unlike in Tempo, inputs may differ in their dedicated columns: a merged block has those that
  * are configured now. And {@linkplain #selectLeftovers what is left} of a window is merged when it
@@ -42,6 +45,9 @@ final class MergeSelection {
 
     /** Later, a block is rewritten only for others with an eighth of its traces. */
     private static final int MAX_REWRITE_FACTOR = 8;
+
+    /** Fewer blocks of received spans in a window may rightly be waiting for more. */
+    private static final int PILE = 32;
 
     private static final Comparator<Candidate> ORDER =
             Comparator.comparing(Candidate::group)
@@ -168,7 +174,7 @@ final class MergeSelection {
         Duration length = limits.window();
         long open = window(now.minus(Compaction.LATE), length);
         long closing = window(now.minus(CLOSING), length);
-        long edge = window(now.minus(ACTIVE), length);
+        long edge = edge(now, length);
         Set<Long> busy =
                 changing.stream().map(b -> window(b.endTime(), length)).collect(Collectors.toSet());
         Map<Group, List<Candidate>> groups = new TreeMap<>();
@@ -236,7 +242,7 @@ final class MergeSelection {
     private static List<Candidate> candidates(
             Collection<BlockMeta> blocks, MergeLimits limits, Instant divide, Instant now) {
         long current = window(now, limits.window());
-        long edge = window(now.minus(ACTIVE), limits.window());
+        long edge = edge(now, limits.window());
         List<Candidate> candidates = new ArrayList<>();
         for (BlockMeta meta : blocks) {
             long window = window(meta.endTime(), limits.window());
@@ -246,6 +252,27 @@ final class MergeSelection {
             }
         }
         return candidates;
+    }
+
+    /** The window between the active ones and the older ones. */
+    private static long edge(Instant now, Duration length) {
+        return Math.min(window(now.minus(ACTIVE), length), window(now, length) - 2);
+    }
+
+    /**
+     * The age of the oldest block of received spans in a window where they pile up; zero if there
+     * is none. It does not depend on what is selected, so it also shows faults of the selection.
+     */
+    static Duration unmergedAge(Collection<BlockMeta> blocks, MergeLimits limits, Instant now) {
+        return blocks.stream()
+                .filter(meta -> meta.compactionLevel() == 0 && isMergeable(meta, limits))
+                .map(BlockMeta::endTime)
+                .collect(Collectors.groupingBy(end -> window(end, limits.window())))
+                .values()
+                .stream()
+                .filter(ends -> ends.size() >= Math.max(PILE, limits.maxInputs()))
+                .map(ends -> Duration.between(Collections.min(ends), now))
+                .reduce(Duration.ZERO, BinaryOperator.maxBy(Comparator.naturalOrder()));
     }
 
     private static boolean isMergeable(BlockMeta meta, MergeLimits limits) {

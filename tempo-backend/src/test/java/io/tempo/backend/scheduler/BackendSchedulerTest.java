@@ -273,4 +273,22 @@ class BackendSchedulerTest {
         assertThat(process.workAll()).isEqualTo(1);
         assertThat(List.of(1L, 2L)).isEqualTo(world.spans());
     }
+
+    @Test
+    void theAgeOfBlocksThatPileUpIsMeasuredWithoutWorkers() throws IOException {
+        Simulation store = new Simulation();
+        for (int block = 0; block < 32; block++) {
+            store.block(10L * block + 1);
+        }
+        store.pass(Duration.ofHours(3));
+        Simulation.Server only = store.new Server("only");
+        only.turn();
+        only.turn();
+        var age = only.metrics.get("tempodb_compaction_unmerged_age_seconds").gauge();
+        assertThat(age.value()).isEqualTo(3 * 3600.0);
+
+        only.workAll();
+        only.turn();
+        assertThat(age.value()).isZero();
+    }
 }

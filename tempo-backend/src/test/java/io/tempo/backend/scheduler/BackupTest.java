@@ -6,11 +6,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.linecorp.armeria.server.Server;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
+import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.redaction.Redactions;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.TestBlocks;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -22,6 +30,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 
 /** Follows the recipe of docs/backup.md, with a merge at each point of the copy. */
@@ -57,7 +66,12 @@ class BackupTest {
     }
 
     private static void runForHours(Simulation world, Simulation.Server on) throws IOException {
-        for (int hour = 0; hour < 6; hour++) {
+        runForHours(world, on, 6);
+    }
+
+    private static void runForHours(Simulation world, Simulation.Server on, int hours)
+            throws IOException {
+        for (int hour = 0; hour < hours; hour++) {
             on.poller.poll();
             on.turn();
             on.workAll();
@@ -145,5 +159,118 @@ class BackupTest {
         server.scheduler.report(job.id(), result);
 
         assertThat(source.spans()).containsExactly(1L, 2L, 11L, 21L);
+    }
+
+    /** Why answers are partial in a process that has only read the tenant's index. */
+    private List<String> missingElsewhere() throws IOException {
+        server.poller.poll();
+        BlockList list = new BlockList(source.clock);
+        try (BlockListPoller reader =
+                new BlockListPoller(
+                        source.store(),
+                        list,
+                        TestBlocks.DEFAULT_POLLING,
+                        _ -> false,
+                        source.clock,
+                        new SimpleMeterRegistry())) {
+            reader.poll();
+            source.pass(Duration.ofSeconds(1));
+            server.poller.poll();
+            reader.poll();
+        }
+        return list.known(TENANT).missing();
+    }
+
+    @Test
+    void answersArePartialUntilTheInputsOfAMissingBlockAreLiveAgain() throws IOException {
+        UUID input = source.live().getFirst().blockId();
+        server.workAll();
+        source.takeAway(source.live().getFirst().blockId());
+
+        assertThat(missingElsewhere()).hasSize(2).anyMatch(why -> why.contains(input.toString()));
+
+        server.turn();
+        assertThat(source.spans()).containsExactly(1L, 2L, 11L, 21L);
+        assertThat(server.list.known(TENANT).missing()).isEmpty();
+    }
+
+    /** The copy listed a block's folder before its meta was renamed, and read it afterwards. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBlockWhoseMetaWasRenamedDuringTheCopyCountsOnce(boolean hasMerged) throws IOException {
+        UUID raced = source.live().getFirst().blockId();
+        if (hasMerged) {
+            server.workAll();
+        }
+        source.pass(Duration.ofDays(3));
+        source.objects.delete(BlockStore.key(TENANT, raced, BlockStore.META));
+        source.objects.delete(BlockStore.key(TENANT, raced, BlockStore.COMPACTED_META));
+
+        Simulation.Server restored = source.new Server("restored");
+        restored.poller.poll();
+        assertThat(restored.list.known(TENANT).missing())
+                .hasSize(hasMerged ? 0 : 1)
+                .allMatch(why -> why.contains(raced.toString()));
+
+        runForHours(source, restored);
+        assertThat(source.spans()).containsExactly(1L, 2L, 11L, 21L);
+        assertThat(source.objects.listFolders("tenant/")).hasSize(1);
+    }
+
+    @Test
+    void aBlockThatComesBackIsMergedWithTheOneThatHasItsSpans() throws IOException {
+        Simulation world =
+                new Simulation(
+                        "backend_scheduler: {provider: {compaction: {max_compaction_level: 1}}}");
+        world.block(1, 11);
+        world.block(2, 21);
+        Simulation.Server on = world.new Server("only");
+        runForHours(world, on, 1);
+        UUID first = world.live().getFirst().blockId();
+        Map<String, byte[]> folder = world.takeAway(first);
+        runForHours(world, on, 4);
+
+        world.putBack(folder);
+        on.poller.poll();
+        assertThat(on.list.known(TENANT).missing())
+                .singleElement()
+                .asString()
+                .contains(first.toString(), "twice");
+
+        runForHours(world, on, 1);
+        on.poller.poll();
+        assertThat(world.spans()).containsExactly(1L, 2L, 11L, 21L);
+        assertThat(on.list.known(TENANT).missing()).isEmpty();
+    }
+
+    @Test
+    void theInputOfARedactedBlockIsRedactedBeforeItIsLiveAgain() throws IOException {
+        server.workAll();
+        Redactions redactions = server.scheduler.redactions();
+        redactions.submit(
+                TENANT,
+                new TraceSelector(List.of(new TraceId(0, 1)), null, null, null),
+                false,
+                "test");
+        for (int round = 0;
+                redactions.of(TENANT).getFirst().state() == Redaction.State.REWRITING;
+                round++) {
+            assertThat(round).isLessThan(60);
+            source.pass(Duration.ofSeconds(30));
+            server.turn();
+            server.workAll();
+        }
+        source.takeAway(source.live().getFirst().blockId());
+
+        for (int round = 0; round < 12; round++) {
+            server.poller.poll();
+            server.turn();
+            assertThat(source.spans()).doesNotContain(1L, 2L);
+            server.work();
+            assertThat(source.spans().size() == 2 || !missingElsewhere().isEmpty()).isTrue();
+        }
+        assertThat(source.spans()).containsExactly(11L, 21L);
+        runForHours(source, server);
+        assertThat(redactions.of(TENANT).getFirst().state()).isEqualTo(Redaction.State.DONE);
     }
 }

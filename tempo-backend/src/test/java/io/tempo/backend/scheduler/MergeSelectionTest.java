@@ -207,4 +207,30 @@ class MergeSelectionTest {
                 .map(m -> m.stream().map(b -> b.blockId().getLeastSignificantBits()).toList())
                 .toList();
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {72, 720})
+    void theOpenWindowIsMergedHoweverLongItIs(int hours) {
+        MergeLimits limits = LIMITS.withWindow(Duration.ofHours(hours));
+        for (int day = 0; day < 31; day++) {
+            Instant now = NOW.plus(Duration.ofDays(day));
+            List<BlockMeta> blocks = List.of(block(1, now, 0, 1, 1), block(2, now, 0, 1, 1));
+            assertThat(MergeSelection.select(blocks, limits, Instant.MIN, now)).hasSize(1);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {24, 72})
+    void theLeftoversOfALongWindowAreMergedWhenItCloses(int hours) {
+        MergeLimits limits = LIMITS.withWindow(Duration.ofHours(hours));
+        Instant end = Instant.EPOCH.plus(Duration.ofHours(hours * 5000L));
+        List<BlockMeta> blocks =
+                List.of(
+                        block(1, end.minusSeconds(1), 0, 1, 1),
+                        block(2, end.minusSeconds(1), 1, 1, 1));
+        assertThat(
+                        MergeSelection.selectLeftovers(
+                                blocks, List.of(), limits, Instant.MIN, end.plusSeconds(600)))
+                .hasSize(1);
+    }
 }

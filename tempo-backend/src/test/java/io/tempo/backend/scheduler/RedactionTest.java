@@ -312,8 +312,7 @@ class RedactionTest {
     void remainsInATenantWithoutCompactionAreLeftToTheOperator() throws IOException {
         simulation.policies.put(
                 TENANT, new CompactionPolicy(true, Duration.ZERO, Simulation.KEEP.retention()));
-        UUID unfinished = simulation.block(11).blockId();
-        simulation.objects.delete(BlockStore.key(TENANT, unfinished, BlockStore.META));
+        UUID unfinished = simulation.unpublishedBlock(11);
         Simulation.Server server = ready();
 
         Redaction redaction = submit(server, ids(2), false);
@@ -347,8 +346,7 @@ class RedactionTest {
 
     @Test
     void remainsOfAnUnfinishedBlockKeepItOpen() throws IOException {
-        UUID unfinished = simulation.block(11).blockId();
-        simulation.objects.delete(BlockStore.key(TENANT, unfinished, BlockStore.META));
+        UUID unfinished = simulation.unpublishedBlock(11);
         Simulation.Server server = ready();
 
         Redaction redaction = submit(server, ids(2), false);
@@ -570,8 +568,7 @@ class RedactionTest {
 
     @Test
     void aBlockWithoutAMetaStaysWhileALogAwaitsItsTakeover() throws IOException {
-        UUID committed = simulation.block(11).blockId();
-        simulation.objects.delete(BlockStore.key(TENANT, committed, BlockStore.META));
+        UUID committed = simulation.unpublishedBlock(11);
         simulation.block(1);
         List<Instance> members = new ArrayList<>();
         Simulation.Server server = join(members, "first", false);

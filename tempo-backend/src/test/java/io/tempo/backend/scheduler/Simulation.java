@@ -228,6 +228,30 @@ final class Simulation {
         }
     }
 
+    /** The files of a block whose writer ended before it had published it. */
+    UUID unpublishedBlock(long... spans) throws IOException {
+        UUID block = block(spans).blockId();
+        objects.delete(BlockStore.key(TENANT, block, BlockStore.META));
+        objects.delete(BlockStore.key(TENANT, block, BlockStore.META_COPY));
+        return block;
+    }
+
+    /** Moves a block's folder out of the store; returns its objects by key. */
+    Map<String, byte[]> takeAway(UUID block) throws IOException {
+        Map<String, byte[]> folder = new HashMap<>();
+        for (ObjectInfo object : objects.list(BlockStore.key(TENANT, block, ""))) {
+            folder.put(object.key(), objects.get(object.key()));
+            objects.delete(object.key());
+        }
+        return folder;
+    }
+
+    void putBack(Map<String, byte[]> folder) throws IOException {
+        for (Map.Entry<String, byte[]> object : folder.entrySet()) {
+            objects.put(object.getKey(), object.getValue());
+        }
+    }
+
     BlockStore store() {
         return new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20));
     }

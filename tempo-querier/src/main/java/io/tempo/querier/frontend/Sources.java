@@ -139,6 +139,11 @@ public final class Sources implements AutoCloseable {
                 here.traces());
     }
 
+    /** Whether nothing is known to be wrong with the list of blocks. */
+    boolean isListComplete() {
+        return known.missing().isEmpty();
+    }
+
     /** All that was listed, compacted blocks included. */
     public TenantBlocks listed() {
         return known.blocks();

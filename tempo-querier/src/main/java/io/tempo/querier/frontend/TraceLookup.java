@@ -372,7 +372,9 @@ public final class TraceLookup {
         sources.blocks().forEach(meta -> byId.put(meta.blockId(), meta));
         Instant oldest = clock.instant().minus(compactedBlocksReadable);
         TenantBlocks listed = sources.listed();
-        for (CompactedBlock block : listed.compacted()) {
+        // A block whose successor is lost can have traces that were redacted since.
+        List<CompactedBlock> compacted = sources.isListComplete() ? listed.compacted() : List.of();
+        for (CompactedBlock block : compacted) {
             UUID id = block.meta().blockId();
             if (block.compactedTime().isAfter(oldest) && !listed.isReplaced(id)) {
                 byId.putIfAbsent(id, block.meta());

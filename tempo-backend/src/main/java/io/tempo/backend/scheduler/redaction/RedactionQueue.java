@@ -93,7 +93,7 @@ public final class RedactionQueue implements OpenRedactions {
     @Override
     public boolean allowsRestoring(TenantId tenant, UUID block) {
         return removals(tenant)
-                .filter(redaction -> redaction.rewritten() != null)
+                .filter(redaction -> redaction.rewritten() != null || redaction.found() > 0)
                 .map(redaction -> runs.get(redaction.id()))
                 .allMatch(run -> run != null && run.clean().contains(block));
     }

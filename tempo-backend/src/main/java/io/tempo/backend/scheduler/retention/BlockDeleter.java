@@ -36,7 +36,7 @@ public final class BlockDeleter {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;
-        this.successors = new Successors(ledger, context);
+        this.successors = new Successors(context);
     }
 
     /**

@@ -29,7 +29,7 @@ public final class BlockMarker {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;
-        this.successors = new Successors(ledger, context);
+        this.successors = new Successors(context);
     }
 
     /**

@@ -15,7 +15,12 @@ import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.KnownBlocks;
+import io.tempo.core.storage.blocks.StrandedBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -39,10 +44,13 @@ public final class ExpiredBlocks {
 
     public static final String MARKER = "expired.json";
 
+    private static final Logger LOG = LoggerFactory.getLogger(ExpiredBlocks.class);
+
     private final Ledger ledger;
     private final SchedulerContext context;
     private final BlockStore store;
     private final JobLock jobLock;
+    private final Successors successors;
 
     /** The markers of compacted blocks; empty for a block that has none. */
     private final Map<TenantId, Map<UUID, Optional<Expiry>>> markers = new ConcurrentHashMap<>();
@@ -53,13 +61,20 @@ public final class ExpiredBlocks {
      * @param reason names the limit that the block exceeded
      * @param hold id of the hold that delays the deletion; null for none
      */
-    public record Expiry(String reason, UUID hold) {}
+    public record Expiry(String reason, UUID hold) {
+        /** Of a block that no policy has expired; see {@link #adoptStranded}. */
+        static final Expiry STRANDED = new Expiry("its meta or its successor was lost", null);
+    }
 
     /** An expired block. */
     public record Expired(CompactedBlock block, Expiry expiry) {
 
         public BlockMeta meta() {
             return block.meta();
+        }
+
+        boolean isStranded() {
+            return expiry.equals(Expiry.STRANDED);
         }
     }
 
@@ -69,6 +84,7 @@ public final class ExpiredBlocks {
         this.context = context;
         this.store = context.store();
         this.jobLock = jobLock;
+        this.successors = new Successors(context);
     }
 
     private Map<UUID, Optional<Expiry>> markers(TenantId tenant) {
@@ -132,6 +148,9 @@ public final class ExpiredBlocks {
 
     private void write(TenantId tenant, UUID block, Expiry expiry) throws IOException {
         markers(tenant).remove(block);
+        if (expiry.equals(Expiry.STRANDED)) {
+            successors.linkToNothing(tenant, block);
+        }
         ObjectNode json = Json.MAPPER.createObjectNode().put("reason", expiry.reason());
         if (expiry.hold() != null) {
             json.put("hold", expiry.hold().toString());
@@ -163,6 +182,37 @@ public final class ExpiredBlocks {
         listAsExpired(tenant, block, expiry);
     }
 
+    /**
+     * Makes the {@linkplain StrandedBlocks stranded blocks} of a tenant expired ones. So there is
+     * one way by which blocks become live again, and open redactions rewrite them first.
+     */
+    void adoptStranded(TenantId tenant) throws IOException {
+        KnownBlocks known = context.blocks().known(tenant);
+        if (known.missing().isEmpty()) {
+            return;
+        }
+        StrandedBlocks stranded = new StrandedBlocks(store.objects().list(tenant.value() + '/'));
+        for (BlockMeta block : stranded.among(known.blocks(), store, tenant)) {
+            UUID id = block.blockId();
+            synchronized (jobLock) {
+                boolean isAdopted =
+                        read(tenant, id).equals(Optional.of(Expiry.STRANDED))
+                                && store.hasMeta(tenant, id);
+                if (!isAdopted
+                        && !ledger.state().busy().contains(id)
+                        && !store.has(tenant, id, BlockStore.META)) {
+                    ledger.check();
+                    publish(tenant, block, Expiry.STRANDED);
+                    LOG.warn(
+                            "block {} of tenant {} will be live again: {}",
+                            id,
+                            tenant,
+                            Expiry.STRANDED.reason());
+                }
+            }
+        }
+    }
+
     private void listAsExpired(TenantId tenant, BlockMeta block, Expiry expiry) {
         CompactedBlock compacted = new CompactedBlock(block, context.time().now());
         context.blocks().update(tenant, List.of(), Set.of(), List.of(compacted), Set.of());
@@ -187,6 +237,7 @@ public final class ExpiredBlocks {
             }
             context.blocks().update(tenant, List.of(), Set.of(), List.of(), Set.of(id));
             context.blocks().add(tenant, block);
+            successors.unlink(tenant, id);
             removeMarker(tenant, id);
             return true;
         }

@@ -42,7 +42,7 @@ public final class Retention {
     private final Ledger ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
-    private final Successors successors;
+
     private final RetentionHolds holds;
     private final OpenRedactions redactions;
     private final BlockMarker marker;
@@ -64,7 +64,7 @@ public final class Retention {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;
-        this.successors = new Successors(ledger, context);
+
         this.holds = holds;
         this.redactions = redactions;
         this.marker = new BlockMarker(ledger, context, expired);
@@ -128,6 +128,7 @@ public final class Retention {
     private List<RetentionPlan.Tenant> tenants(Set<TenantId> unreadable) throws IOException {
         List<RetentionPlan.Tenant> tenants = new ArrayList<>();
         for (TenantId tenant : context.store().tenants()) {
+            adoptStranded(tenant);
             TenantBlocks blocks = context.blocks().blocks(tenant);
             CompactionPolicy policy = context.policy().apply(tenant);
             List<Expired> restorable = List.of();
@@ -150,9 +151,19 @@ public final class Retention {
         return tenants;
     }
 
+    private void adoptStranded(TenantId tenant) {
+        try {
+            expired.adoptStranded(tenant);
+        } catch (IOException e) {
+            context.metrics().retentionErrors.increment();
+            LOG.warn(
+                    "restoring blocks of tenant {} failed, will retry: {}", tenant, e.getMessage());
+        }
+    }
+
     private void apply(RetentionPlan.Tenant tenant, RetentionPlan plan, boolean deletes)
             throws IOException {
-        successors.restoreStranded(tenant.id());
+
         restore(tenant, plan);
         markReplaced(tenant.id());
         expire(tenant, plan);
@@ -168,7 +179,8 @@ public final class Retention {
     private void restore(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
         List<BlockMeta> restored = new ArrayList<>();
         for (Expired block : tenant.expired()) {
-            if (plan.keeps(block.meta())
+            // A stranded block expires afterwards if it must, with the usual delays.
+            if ((block.isStranded() || plan.keeps(block.meta()))
                     && redactions.allowsRestoring(tenant.id(), block.meta().blockId())
                     && expired.restore(tenant.id(), block.meta())) {
                 restored.add(block.meta());
@@ -182,6 +194,11 @@ public final class Retention {
                     restored.size(),
                     tenant.id(),
                     bytes(restored));
+        }
+        if (tenant.expired().stream()
+                .anyMatch(b -> b.isStranded() && restored.contains(b.meta()))) {
+            // Answers are partial until the blocks are listed again.
+            context.blocks().refresh(tenant.id(), Set.of(restored.getFirst().blockId()));
         }
     }
 
@@ -275,7 +292,8 @@ public final class Retention {
             blocks.removeIf(block -> !listed.isReplaced(block.meta().blockId()));
         }
         for (Expired block : tenant.expired()) {
-            if (!plan.keeps(block.meta())
+            if (!block.isStranded()
+                    && !plan.keeps(block.meta())
                     && !ledger.state().retention().isHeld(block.expiry().hold())) {
                 blocks.add(block.block());
             }

@@ -144,6 +144,11 @@ public final class SchedulerMetrics {
         gauge("tempodb_compaction_outstanding_blocks", tenant).set(blocks);
     }
 
+    /** The age of a tenant's oldest block in a window where blocks pile up. */
+    public void unmerged(TenantId tenant, Duration age) {
+        gauge("tempodb_compaction_unmerged_age_seconds", tenant).set(age.toSeconds());
+    }
+
     /** Counts the jobs that workers have, and the blocks that are set aside. */
     public void watch(SchedulerState state, Set<TenantId> tenants, Instant now) {
         gauges.computeIfAbsent(REDACTIONS_WAITING, name -> registry.gauge(name, new AtomicLong()))

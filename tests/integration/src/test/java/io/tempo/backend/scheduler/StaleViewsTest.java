@@ -16,6 +16,7 @@ import io.tempo.backend.redaction.Redactions;
 import io.tempo.blockbuilder.SteppedBuilders;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.kafka.SimulatedKafka;
@@ -32,10 +33,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.stream.LongStream;
 
@@ -78,6 +81,8 @@ class StaleViewsTest {
         TAKE_SNAPSHOT,
         RESTORE_SNAPSHOT,
         RESTORE_COPY_OF_A_MERGE,
+        MOVE_A_MERGED_BLOCK_AWAY_AND_BACK,
+        LOSE_A_META,
         UPGRADE_OR_DOWNGRADE_BROKER,
         REDACT
     }
@@ -122,6 +127,8 @@ class StaleViewsTest {
             }
             case RESTORE_SNAPSHOT -> liveStore.restoreSnapshot();
             case RESTORE_COPY_OF_A_MERGE -> restoreCopyOfAMerge();
+            case MOVE_A_MERGED_BLOCK_AWAY_AND_BACK -> moveAMergedBlockAwayAndBack();
+            case LOSE_A_META -> loseAMeta();
             case UPGRADE_OR_DOWNGRADE_BROKER -> kafka.reportTopicIds(random.nextBoolean());
             case REDACT -> redact();
         }
@@ -245,6 +252,50 @@ class StaleViewsTest {
                 && merged != null) {
             world.store().delete(TENANT, merged.blockId());
             Arrays.setAll(servers, i -> world.new Server("restore " + history.size() + "/" + i));
+        }
+    }
+
+    /** Meanwhile its inputs may become live again, and be merged with other blocks. */
+    private void moveAMergedBlockAwayAndBack() throws Exception {
+        send();
+        store();
+        pass(Duration.ofHours(1));
+        if (lead().work().orElse(null) instanceof BlockJobResult.Rewritten(BlockMeta merged)
+                && merged != null) {
+            List<Long> before = world.spans();
+            Map<String, byte[]> folder = world.takeAway(merged.blockId());
+            assertUnchangedOrPartial(before);
+            for (int round = random.nextInt(3); round > 0; round--) {
+                maintain();
+                pass(Duration.ofMinutes(10));
+            }
+            before = world.spans().size() < before.size() ? before : world.spans();
+            world.putBack(folder);
+            assertUnchangedOrPartial(before);
+            for (int round = 0; round < 3; round++) {
+                pass(Duration.ofMinutes(10));
+                maintain();
+            }
+        }
+    }
+
+    /** As a copy of the store does that meets the renaming of a meta. */
+    private void loseAMeta() throws IOException {
+        maintain();
+        List<BlockMeta> live = world.live();
+        if (!live.isEmpty()) {
+            List<Long> before = world.spans();
+            UUID block = live.get(random.nextInt(live.size())).blockId();
+            world.objects.delete(BlockStore.key(TENANT, block, BlockStore.META));
+            assertUnchangedOrPartial(before);
+        }
+    }
+
+    private void assertUnchangedOrPartial(List<Long> before) throws IOException {
+        Simulation.Server reader = world.new Server("reader");
+        reader.poller.poll();
+        if (reader.list.known(TENANT).missing().isEmpty()) {
+            assertThat(world.spans()).as("not partial after %s", history).isEqualTo(before);
         }
     }
 

@@ -122,6 +122,11 @@ public final class BlockList {
         PollAges current = ages;
         State state = tenants.getOrDefault(tenant, State.NONE);
         List<String> missing = new ArrayList<>(state.damaged);
+        for (TenantBlocks.Overlap both : state.blocks.overlaps()) {
+            missing.add(
+                    "the spans of block %s count twice until blocks %s and %s are merged"
+                            .formatted(both.input(), both.first().blockId(), both.second().blockId()));
+        }
         if (current != null) {
             current.missing(tenant, clock.instant()).ifPresent(missing::add);
         }

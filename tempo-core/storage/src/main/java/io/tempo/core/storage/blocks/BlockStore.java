@@ -19,6 +19,7 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectStore;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,16 @@ public final class BlockStore implements AutoCloseable {
 
     public static final String META = BlockSink.META_OBJECT_NAME;
     public static final String COMPACTED_META = "meta.compacted.json";
+    
+    /**
+     * The meta once more, written after {@link #META} and never renamed: a program that copies the
+     * store can miss a file that is renamed meanwhile. Not of Tempo's format.
+     */
+    public static final String META_COPY = "meta.copy.json";
+
+    /** In a compacted block, the id of the block that has its spans. Not of Tempo's format. */
+    public static final String SUCCESSOR = "successor";
+
     public static final String DATA = BlockSource.DATA_OBJECT_NAME;
     public static final String INDEX = "index";
     public static final String BLOOM_PREFIX = "bloom-";
@@ -198,6 +209,7 @@ public final class BlockStore implements AutoCloseable {
                 String name = key.substring(slash + 1);
                 if (name.equals(META)
                         || name.equals(COMPACTED_META)
+                        || name.equals(META_COPY)
                         || !object.modified().isBefore(since)) {
                     inUse.add(id);
                 }
@@ -238,7 +250,29 @@ public final class BlockStore implements AutoCloseable {
         return meta(tenant, block, COMPACTED_META);
     }
 
-    private BlockMeta meta(TenantId tenant, UUID block, String name) throws IOException {
+    /**
+     * The block that a compacted one was merged into; empty if it names none.
+     *
+     * @throws DamagedBlockException if the object has no block id
+     */
+    public Optional<UUID> successor(TenantId tenant, UUID block) throws IOException {
+        String key = key(tenant, block, SUCCESSOR);
+        try {
+            return Optional.of(
+                    UUID.fromString(new String(objects.get(key), StandardCharsets.US_ASCII)));
+        } catch (NoSuchObjectException none) {
+            return Optional.empty();
+        } catch (IllegalArgumentException e) {
+            throw new DamagedBlockException(key + " is damaged: expected a block id; delete it", e);
+        }
+    }
+
+    /** Whether a block is live or compacted. */
+    public boolean hasMeta(TenantId tenant, UUID block) throws IOException {
+        return has(tenant, block, META) || has(tenant, block, COMPACTED_META);
+    }
+
+    BlockMeta meta(TenantId tenant, UUID block, String name) throws IOException {
         String key = key(tenant, block, name);
         byte[] json = objects.get(key);
         BlockMeta meta;
@@ -400,7 +434,7 @@ public final class BlockStore implements AutoCloseable {
      */
     public void publish(BlockMeta meta) throws IOException {
         TenantId tenant = new TenantId(meta.tenantId());
-        objects.put(key(tenant, meta.blockId(), META), BlockMetaJson.write(meta));
+        StoredBlockSink.publish(objects, tenant, meta.blockId(), BlockMetaJson.write(meta));
         forget(tenant, meta.blockId());
     }
 
@@ -446,7 +480,7 @@ public final class BlockStore implements AutoCloseable {
             objects.put(key(tenant, block, name), folder.resolve(name));
         }
         step.run();
-        objects.put(key(tenant, block, META), folder.resolve(META));
+        StoredBlockSink.publish(objects, tenant, block, Files.readAllBytes(folder.resolve(META)));
         forget(tenant, block);
     }
 
@@ -457,6 +491,7 @@ public final class BlockStore implements AutoCloseable {
 
     /** Deletes all objects of a block, the metas first, so that it is never listed half gone. */
     public void delete(TenantId tenant, UUID block) throws IOException {
+        objects.delete(key(tenant, block, META_COPY));
         objects.delete(key(tenant, block, META));
         objects.delete(key(tenant, block, COMPACTED_META));
         for (ObjectInfo object : objects.list(tenant.value() + '/' + block + '/')) {

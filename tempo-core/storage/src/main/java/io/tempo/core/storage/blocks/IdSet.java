@@ -44,13 +44,18 @@ final class IdSet {
     }
 
     boolean contains(UUID id) {
+        return firstListWith(id) >= 0;
+    }
+
+    /** The index, among the lists that are not empty, of the first one with an id; -1 if none. */
+    int firstListWith(UUID id) {
         for (int slot = firstSlot(id); slots[slot] != 0; slot = (slot + 1) % slots.length) {
             int found = Arrays.binarySearch(starts, slots[slot]);
             int list = found >= 0 ? found : -found - 2;
             if (lists.get(list).get(slots[slot] - starts[list]).equals(id)) {
-                return true;
+                return list;
             }
         }
-        return false;
+        return -1;
     }
 }

@@ -42,8 +42,19 @@ final class StoredBlockSink implements BlockSink {
 
     @Override
     public void publish(BlockMeta meta) throws IOException {
-        objects.put(BlockStore.key(tenant, block, META_OBJECT_NAME), BlockMetaJson.write(meta));
+        publish(objects, tenant, block, BlockMetaJson.write(meta));
         published.run();
+    }
+
+    /** Writes the meta of a block, which then exists, and its {@link BlockStore#META_COPY}. */
+    static void publish(ObjectStore objects, TenantId tenant, UUID block, byte[] meta)
+            throws IOException {
+        objects.put(BlockStore.key(tenant, block, META_OBJECT_NAME), meta);
+        try {
+            objects.put(BlockStore.key(tenant, block, BlockStore.META_COPY), meta);
+        } catch (IOException e) {
+            LOG.warn("block {} is stored without a copy of its meta: {}", block, e.getMessage());
+        }
     }
 
     @Override

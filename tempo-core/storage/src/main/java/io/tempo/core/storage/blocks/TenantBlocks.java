@@ -34,6 +34,15 @@ public final class TenantBlocks {
     /** Null until it is needed. */
     private volatile IdSet compactedIds;
 
+    /** Null until it is needed. */
+    private volatile List<Overlap> overlaps;
+
+    /**
+     * Two live blocks that both have the spans of an input: one was missing for a while, so that
+     * the input became live again. Neither can be left out, since each may have further spans.
+     */
+    public record Overlap(BlockMeta first, BlockMeta second, UUID input) {}
+
     /**
      * Blocks as they are marked.
      *
@@ -77,6 +86,33 @@ public final class TenantBlocks {
      */
     public boolean isReplaced(UUID block) {
         return replaced.contains(block);
+    }
+
+    /** The exceptions to the rule that each span is in one live block; normally none. */
+    public List<Overlap> overlaps() {
+        List<Overlap> found = overlaps;
+        if (found == null) {
+            found = findOverlaps();
+            overlaps = found;
+        }
+        return found;
+    }
+
+    private List<Overlap> findOverlaps() {
+        List<BlockMeta> merged = live.stream().filter(meta -> !meta.replaces().isEmpty()).toList();
+        IdSet inputs =
+                unmarked.isEmpty() ? replaced : new IdSet(merged.stream().map(BlockMeta::replaces));
+        List<Overlap> found = new ArrayList<>();
+        for (int i = 0; i < merged.size(); i++) {
+            for (UUID input : merged.get(i).replaces()) {
+                int first = inputs.firstListWith(input);
+                if (first != i) {
+                    found.add(new Overlap(merged.get(first), merged.get(i), input));
+                    break;
+                }
+            }
+        }
+        return List.copyOf(found);
     }
 
     /** Whether a block is among those that are {@link #live}. */

@@ -39,7 +39,7 @@ final class TenantIndexProtobuf {
                             .setMeta(message(block.meta()))
                             .setCompactedTime(timestamp(block.compactedTime())));
         }
-        return message.build().toByteArray();
+        return message.addAllDamaged(index.damaged()).build().toByteArray();
     }
 
     private static Meta message(BlockMeta meta) {
@@ -127,7 +127,10 @@ final class TenantIndexProtobuf {
                             : BlockMeta.ZERO_TIME;
             compacted.add(new CompactedBlock(meta(block.getMeta()), time));
         }
-        return new TenantIndex(instant(message.getCreatedAt()), new TenantBlocks(live, compacted));
+        return new TenantIndex(
+                instant(message.getCreatedAt()),
+                new TenantBlocks(live, compacted),
+                message.getDamagedList());
     }
 
     private static BlockMeta meta(Meta meta) throws DamagedBlockException {

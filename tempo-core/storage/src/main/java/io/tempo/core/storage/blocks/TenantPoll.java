@@ -107,7 +107,7 @@ final class TenantPoll {
             }
         }
         Result found = list(tenant);
-        tidyUp(tenant, new TenantIndex(found.asOf, found.blocks));
+        tidyUp(tenant, new TenantIndex(found.asOf, found.blocks, found.damaged));
         return found;
     }
 
@@ -122,7 +122,7 @@ final class TenantPoll {
         metrics.index(tenant, index.createdAt());
         // Its writer stamped it after listing the blocks; a listing takes at most about an
         // interval.
-        return new Result(index.blocks(), List.of(), index.createdAt().minus(settings.interval()));
+        return new Result(index.blocks(), index.damaged(),  index.createdAt().minus(settings.interval()));
     }
 
     /**
@@ -136,10 +136,17 @@ final class TenantPoll {
             Instant before = clock.instant();
             List<ObjectInfo> objects = store.objects().list(tenant.value() + '/');
             BlockStore.BlockIds ids = BlockStore.blockIds(tenant, objects);
+            StrandedBlocks stranded = new StrandedBlocks(objects);
+            stranded.withoutMeta().forEach(id -> ids.compacted().put(id, before));
             Found found = metas(tenant, ids, known);
             forgetDeleted(found.live, objects, ids, before.minus(REMEMBERED));
             TenantBlocks blocks = new TenantBlocks(found.live, found.compacted);
             if (listing == MOST_LISTINGS || !mayLackSuccessors(known, blocks)) {
+                for (BlockMeta block : stranded.among(blocks, store, tenant)) {
+                    found.damaged.add(
+                            "block %s is left out until the backend-scheduler restores it: its meta or its successor was lost"
+                                    .formatted(block.blockId()));
+                }
                 return new Result(blocks, List.copyOf(found.damaged), before);
             }
             known = blocks;
@@ -157,6 +164,11 @@ final class TenantPoll {
             if (object.key().endsWith('/' + BlockStore.META) && object.modified().isBefore(time)) {
                 BlockStore.blockOf(object.key()).ifPresent(old::add);
             }
+        }
+        // Their overlap shows only in these ids.
+        for (TenantBlocks.Overlap both : new TenantBlocks(live, List.of()).overlaps()) {
+            old.remove(both.first().blockId());
+            old.remove(both.second().blockId());
         }
         Predicate<UUID> exists = id -> ids.live().contains(id) || ids.compacted().containsKey(id);
         live.replaceAll(
@@ -249,7 +261,7 @@ final class TenantPoll {
             }
             Instant since = ids.compacted().get(id);
             if (since != null) {
-                found.compacted.add(new CompactedBlock(store.compactedMeta(tenant, id), since));
+                found.compacted.add(new CompactedBlock(compactedMeta(tenant, id), since));
             }
         } catch (NoSuchObjectException vanished) {
             LOG.debug("block {}/{} vanished while it was polled", tenant, id);
@@ -258,6 +270,14 @@ final class TenantPoll {
             leaveOut(tenant, id, e, found);
         } catch (DamagedBlockException e) {
             leaveOut(tenant, id, e, found);
+        }
+    }
+
+    private BlockMeta compactedMeta(TenantId tenant, UUID id) throws IOException {
+        try {
+            return store.compactedMeta(tenant, id);
+        } catch (NoSuchObjectException lost) {
+            return store.meta(tenant, id, BlockStore.META_COPY);
         }
     }
 

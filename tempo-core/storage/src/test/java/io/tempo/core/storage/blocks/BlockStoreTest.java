@@ -78,13 +78,14 @@ class BlockStoreTest {
         store.copyFrom(folder, TENANT, meta.blockId(), () -> {});
         String prefix = "put t/" + meta.blockId() + "/";
         assertThat(operations.getFirst()).isEqualTo(prefix + "data.parquet");
-        assertThat(operations.getLast()).isEqualTo(prefix + "meta.json");
+        assertThat(operations).endsWith(prefix + "meta.json", prefix + "meta.copy.json");
         assertThat(operations)
                 .containsExactlyInAnyOrder(
                         prefix + "data.parquet",
                         prefix + "bloom-0",
                         prefix + "index",
-                        prefix + "meta.json");
+                        prefix + "meta.json",
+                        prefix + "meta.copy.json");
         assertThat(store.list(TENANT).live()).containsExactly(meta.blockId());
         assertThat(store.meta(TENANT, meta.blockId())).isEqualTo(meta);
         assertThat(store.tenants()).containsExactly(TENANT);
@@ -155,7 +156,8 @@ class BlockStoreTest {
             BlockMeta finished = block.finish();
             assertThat(store.list(TENANT).live()).isEmpty();
             block.publish();
-            assertThat(operations.getLast()).isEqualTo("put " + key(spec, "meta.json"));
+            assertThat(operations)
+                    .endsWith("put " + key(spec, "meta.json"), "put " + key(spec, "meta.copy.json"));
             assertThat(store.list(TENANT).live()).containsExactly(spec.blockId());
             assertThat(store.meta(TENANT, spec.blockId())).isEqualTo(finished);
         }
