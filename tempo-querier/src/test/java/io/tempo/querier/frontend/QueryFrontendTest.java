@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.Series;
@@ -24,10 +26,12 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -584,5 +588,26 @@ final class QueryFrontendTest {
                                 .counter()
                                 .count())
                 .isEqualTo(1);
+    }
+
+    /** Its successor may have been written without a redacted trace. */
+    @Test
+    void aLookupDoesNotReadABlockWhoseSuccessorIsLost() throws Exception {
+        FrontendKit stranded = new FrontendKit();
+        TenantId tenant = TenantId.SINGLE_TENANT;
+        for (int block = 0; block < FrontendKit.BLOCKS; block++) {
+            stranded.objects.put(
+                    BlockStore.key(tenant, FrontendKit.id(block), BlockStore.SUCCESSOR),
+                    new UUID(9, 9).toString().getBytes(StandardCharsets.US_ASCII));
+            stranded.store.markCompacted(tenant, FrontendKit.id(block));
+        }
+        stranded.poll();
+
+        try (var _ = new LocalWorkers(stranded.queue, new Querier(stranded.store), 2);
+                JobQueue _ = stranded.queue) {
+            TraceId id = FrontendKit.section(0).traceId(0);
+            assertThat(stranded.trace(id, 0).trace().getResourceSpansCount()).isZero();
+            assertThat(stranded.unreadable("{ }")).isNotEmpty();
+        }
     }
 }
