@@ -18,13 +18,16 @@ jobs:
       image: debian:bookworm
       options: --init --shm-size=4g
     steps:
-      - run: apt-get -q update && apt-get -q install -y --no-install-recommends ca-certificates git maven
+      - run: apt-get -q update && apt-get -q install -y --no-install-recommends ca-certificates curl git maven
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the linter compares with the first release
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25, cache: maven}
       - uses: azure/setup-helm@v4
+      - uses: actions/setup-go@v6
+        with: {go-version: stable, cache: false}
+      - run: GOBIN=/usr/local/bin go install github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 

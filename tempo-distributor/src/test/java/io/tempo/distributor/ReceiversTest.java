@@ -296,6 +296,7 @@ class ReceiversTest {
         ResponseHeaders answer = call(grpcPort, path, new byte[0]);
         assertThat(answer.status().code()).isEqualTo(200);
         assertThat(answer.get("grpc-status")).isEqualTo("12");
+        assertThat(answer.isEndOfStream()).isTrue();
         assertThat(answer.get("grpc-message")).contains(path);
     }
 
@@ -371,6 +372,7 @@ class ReceiversTest {
 
         ResponseHeaders answer = call(grpcPort, OTLP_GRPC_PATH, body);
         assertThat(answer.get("grpc-status")).isEqualTo("3");
+        assertThat(answer.isEndOfStream()).isTrue();
         assertThat(answer.get("grpc-message")).startsWith("RATE_LIMITED: a request of ");
         assertThat(answer.contains("grpc-status-details-bin")).isFalse();
         assertThat(sink.pushes).isEmpty();

@@ -4,14 +4,11 @@ import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
-import com.linecorp.armeria.common.ResponseHeaders;
 
 import io.grpc.Status;
 
 /** The answer to requests for a path that a server does not have. */
 public final class NotFound {
-
-    private static final MediaType GRPC = MediaType.create("application", "grpc");
 
     private NotFound() {}
 
@@ -32,13 +29,9 @@ public final class NotFound {
             return PlainText.aggregated(HttpStatus.NOT_FOUND, "404 page not found" + advice + "\n");
         }
         return AggregatedHttpResponse.of(
-                ResponseHeaders.builder(HttpStatus.OK)
-                        .contentType(GRPC)
-                        .add("grpc-status", Integer.toString(Status.Code.UNIMPLEMENTED.value()))
-                        .add(
-                                "grpc-message",
-                                RawUnaryGrpcService.percentEncode(
-                                        "unknown method on this port: " + request.path()))
-                        .build());
+                RawUnaryGrpcService.trailersOnly(
+                        new RequestException(
+                                Status.Code.UNIMPLEMENTED,
+                                "unknown method on this port: " + request.path())));
     }
 }

@@ -156,9 +156,17 @@ public abstract class RawUnaryGrpcService implements HttpService {
 
     /** The answer to a call that failed, as {@link RequestException#of} describes the failure. */
     public static HttpResponse failure(Throwable failure) {
-        RequestException refusal = RequestException.of(failure, log);
+        return HttpResponse.of(trailersOnly(RequestException.of(failure, log)));
+    }
+
+    /**
+     * The whole answer to a refused call. It must end the stream: otherwise Go's client reports
+     * INTERNAL, which senders do not retry.
+     */
+    static ResponseHeaders trailersOnly(RequestException refusal) {
         var headers =
                 ResponseHeaders.builder(HttpStatus.OK)
+                        .endOfStream(true)
                         .contentType(GRPC)
                         .add("grpc-status", Integer.toString(refusal.code().value()))
                         .add("grpc-message", percentEncode(refusal.getMessage()));
@@ -169,7 +177,7 @@ public abstract class RawUnaryGrpcService implements HttpService {
                             .withoutPadding()
                             .encodeToString(status(refusal).toByteArray()));
         }
-        return HttpResponse.of(headers.build());
+        return headers.build();
     }
 
     /**

@@ -3,7 +3,6 @@ package io.tempo.core.server;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
@@ -23,16 +22,11 @@ public final class Refusals {
     public static HttpResponse answer(RequestHeaders request, RequestException refusal) {
         String type = request.get(HttpHeaderNames.CONTENT_TYPE, "");
         ResponseHeadersBuilder headers = ResponseHeaders.builder();
-        if (type.startsWith("application/grpc")) {
+        if (type.startsWith("application/grpc-web")) {
             headers.addInt("grpc-status", refusal.code().value())
                     .add("grpc-message", RawUnaryGrpcService.percentEncode(refusal.getMessage()));
-            if (!type.startsWith("application/grpc-web")) {
-                return HttpResponse.of(
-                        headers.status(HttpStatus.OK)
-                                .add(HttpHeaderNames.CONTENT_TYPE, "application/grpc")
-                                .endOfStream(true)
-                                .build());
-            }
+        } else if (type.startsWith("application/grpc")) {
+            return HttpResponse.of(RawUnaryGrpcService.trailersOnly(refusal));
         }
         if (refusal.code() == Status.Code.UNAUTHENTICATED) {
             headers.add(HttpHeaderNames.WWW_AUTHENTICATE, CHALLENGE);
