@@ -45,6 +45,12 @@ record JvmOptions(List<String> given, List<String> inherited) {
             List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
 
     /**
+     * Before 25.0.5.1, the JVM's own code for Base64 corrupts the heap on malformed text
+     * (CVE-2026-114938). Libraries may pass it what a client sent.
+     */
+    private static final String SAFE_BASE64 = "-XX:-UseBASE64Intrinsics";
+
+    /**
      * The optimizing compiler waits for three times as many calls as by default, and inlines fewer
      * large methods. That spares it most of the start-up code and two fifths of its work, and the
      * longer profiles make the compiled code a tenth faster.
@@ -158,6 +164,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
             options.addAll(brief ? List.of("-XX:TieredStopAtLevel=1") : LATE_COMPILER);
         }
         options.addAll(REQUIRED);
+        options.add(SAFE_BASE64);
         options.addAll(given);
         return options;
     }

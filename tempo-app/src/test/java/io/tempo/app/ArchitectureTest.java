@@ -260,6 +260,20 @@ class ArchitectureTest {
                 .check(MainClasses.ALL);
     }
 
+    /**
+     * Before 25.0.5.1, the JDK's decoder corrupts the heap on malformed text (CVE-2026-114938). Only
+     * the operator's own keys may reach it.
+     */
+    @Test
+    void base64FromTheNetworkAvoidsTheDecoderOfTheJdk() {
+        noClasses()
+                .that(not(nameMatching(".*\\.(AzureConnection|PemSource)")))
+                .should()
+                .dependOnClassesThat()
+                .haveFullyQualifiedName("java.util.Base64$Decoder")
+                .check(MainClasses.ALL);
+    }
+
     @Test
     void noHadoop() {
         noClasses().should().dependOnClassesThat().resideInAPackage("org.apache.hadoop..")

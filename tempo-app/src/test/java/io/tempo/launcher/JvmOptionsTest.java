@@ -29,6 +29,11 @@ final class JvmOptionsTest {
     }
 
     @Test
+    void theFlawedBase64CodeOfOlderJdksIsOff() {
+        assertThat(given().withDefaults(SERVER)).contains("-XX:-UseBASE64Intrinsics");
+    }
+
+    @Test
     void aLargeHeapBeginsSmallAndGrowsWithTheNeed() {
         assertThat(given("-Xmx2g").withDefaults(SERVER))
                 .contains("-XX:+UseG1GC", "-Xms32m")

@@ -1,5 +1,6 @@
 package io.tempo.app.loadgen;
 
+import com.google.common.io.BaseEncoding;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.Durations;
 import com.google.rpc.RetryInfo;
@@ -18,7 +19,6 @@ import io.tempo.core.load.LoadRequest;
 
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.concurrent.CompletionException;
 
 /** OTLP over gRPC on one HTTP/2 connection. */
@@ -96,7 +96,7 @@ final class GrpcConnection implements LoadGenerator.Connection {
         if (details == null) {
             return -1;
         }
-        var status = com.google.rpc.Status.parseFrom(Base64.getDecoder().decode(details));
+        var status = com.google.rpc.Status.parseFrom(BaseEncoding.base64().decode(details));
         for (var detail : status.getDetailsList()) {
             if (detail.is(RetryInfo.class)) {
                 return Durations.toMillis(detail.unpack(RetryInfo.class).getRetryDelay());

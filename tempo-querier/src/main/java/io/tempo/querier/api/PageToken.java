@@ -1,5 +1,6 @@
 package io.tempo.querier.api;
 
+import com.google.common.io.BaseEncoding;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.tempo.core.jobs.PageTokenMessage;
@@ -7,7 +8,6 @@ import io.tempo.querier.frontend.SearchPage;
 import io.tempo.querier.job.Positions;
 
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
@@ -33,7 +33,7 @@ record PageToken(int question, TimeWindow window, SearchPage page) {
     static PageToken parse(String text, int question) throws ApiException {
         PageToken token;
         try {
-            token = of(PageTokenMessage.parseFrom(Base64.getUrlDecoder().decode(text.strip())));
+            token = of(PageTokenMessage.parseFrom(BaseEncoding.base64Url().decode(text.strip())));
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
             throw ApiException.badRequest(
                     "invalid page: expected \"first\" or the nextPage of an earlier answer, got "
@@ -86,8 +86,6 @@ record PageToken(int question, TimeWindow window, SearchPage page) {
         page.shown()
                 .forEach(
                         shown -> message.addShown(shown.hash()).addLowestRanks(shown.lowestRank()));
-        return Base64.getUrlEncoder()
-                .withoutPadding()
-                .encodeToString(message.build().toByteArray());
+        return BaseEncoding.base64Url().omitPadding().encode(message.build().toByteArray());
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.core.server;
 
+import com.google.common.io.BaseEncoding;
 import com.linecorp.armeria.common.Cookie;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.RequestHeaders;
@@ -8,7 +9,6 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.Optional;
 
 /** The places where a request carries its token. A URL is never one of them. */
@@ -33,7 +33,7 @@ public final class Credentials {
 
     private static String password(String encoded) {
         try {
-            String pair = new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
+            String pair = new String(BaseEncoding.base64().decode(encoded), StandardCharsets.UTF_8);
             int colon = pair.indexOf(':');
             return colon < 0 ? "" : pair.substring(colon + 1);
         } catch (IllegalArgumentException notBase64) {
