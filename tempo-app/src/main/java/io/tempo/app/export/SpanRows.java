@@ -145,7 +145,7 @@ final class SpanRows {
     }
 
     /**
-     * Adds a map. For a duplicate key the first value wins, as in queries.
+     * Adds a map. For a duplicate key the last value wins, as in queries.
      *
      * @param key the leaf of keys; that of values is the next
      * @param repetition level of the map's first entry
@@ -157,7 +157,7 @@ final class SpanRows {
         int end = attributes.start()[owner + 1];
         int next = repetition;
         for (int a = first; a < end; a++) {
-            if (!isRepeated(attributes.key(), first, a)) {
+            if (!isRepeated(attributes.key(), a, end)) {
                 leaves.get(key).add(next, texts.id(attributes.key()[a]));
                 leaves.get(key + 1)
                         .add(next, texts.id(attributes.type()[a], attributes.value()[a]));
@@ -170,8 +170,8 @@ final class SpanRows {
         }
     }
 
-    private static boolean isRepeated(int[] keys, int first, int at) {
-        for (int i = first; i < at; i++) {
+    private static boolean isRepeated(int[] keys, int at, int end) {
+        for (int i = at + 1; i < end; i++) {
             if (keys[i] == keys[at]) {
                 return true;
             }

@@ -11,9 +11,10 @@ final class Attributes {
 
     private Attributes() {}
 
-    /** The text of the first value with a key; "" if there is none. */
+    /** The text of the last value with a key; "" if there is none. */
     static String find(JsonNode attributes, String key) {
-        for (JsonNode attribute : attributes) {
+        for (int i = attributes.size() - 1; i >= 0; i--) {
+            JsonNode attribute = attributes.path(i);
             if (attribute.path("key").asText().equals(key)) {
                 return plain(attribute.path("value"));
             }

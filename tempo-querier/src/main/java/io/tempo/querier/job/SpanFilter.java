@@ -8,7 +8,6 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.TagQuery;
 import io.tempo.core.traceql.TraceFilterQuery;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SpanSet;
 import io.tempo.core.traceql.engine.TableEvaluation;
@@ -45,8 +44,7 @@ public final class SpanFilter {
                                 new SpanFilter(
                                         text,
                                         QueryPlan.of(
-                                                new Pipeline(List.of(filter), filter.at()),
-                                                Dialect.REFERENCE)))
+                                                new Pipeline(List.of(filter), filter.at()))))
                 .orElse(ALL);
     }
 
@@ -58,7 +56,7 @@ public final class SpanFilter {
     public static SpanFilter ofTrace(String text) {
         SpansetFilter filter = TraceFilterQuery.parse(text);
         return new SpanFilter(
-                text, QueryPlan.of(new Pipeline(List.of(filter), filter.at()), Dialect.REFERENCE));
+                text, QueryPlan.of(new Pipeline(List.of(filter), filter.at())));
     }
 
     /**

@@ -51,22 +51,21 @@ final class AttributeIndex {
         }
     }
 
-    /** The first value of a key for each owner that has one; in new arrays. */
+    /** The last value of a key for each owner that has one; in new arrays. */
     AttributeEntries entries(int key) {
         int most = keyStart[key + 1] - keyStart[key];
         int[] found = new int[most];
         byte[] types = new byte[most];
         long[] values = new long[most];
         int count = 0;
-        int previous = -1;
         for (int place = keyStart[key]; place < keyStart[key + 1]; place++) {
             byte type = attributes.type()[entries[place]];
-            if (owners[place] != previous && type != ValueType.NIL) {
+            boolean last = place + 1 == keyStart[key + 1] || owners[place + 1] != owners[place];
+            if (last && type != ValueType.NIL) {
                 found[count] = owners[place];
                 types[count] = type;
                 values[count++] = attributes.value()[entries[place]];
             }
-            previous = owners[place];
         }
         return new AttributeEntries(count, found, types, values, columns.strings, columns.elements);
     }

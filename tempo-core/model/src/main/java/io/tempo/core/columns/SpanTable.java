@@ -362,15 +362,15 @@ public final class SpanTable implements TraceTable {
         }
     }
 
-    /** The first value of a key for each owner. */
+    /** The last value of a key for each owner. */
     private AttributeColumn pick(AttributeColumns a, int key, int[] owners) {
         int count = owners.length;
         byte[] types = new byte[count];
         long[] values = new long[count];
         for (int i = 0; i < count; i++) {
             int owner = owners[i];
-            int to = a.start()[owner + 1];
-            for (int e = a.start()[owner]; e < to; e++) {
+            int from = a.start()[owner];
+            for (int e = a.start()[owner + 1] - 1; e >= from; e--) {
                 if (a.key()[e] == key) {
                     types[i] = a.type()[e];
                     values[i] = a.value()[e];

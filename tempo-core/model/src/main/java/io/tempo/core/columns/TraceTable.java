@@ -258,7 +258,7 @@ public interface TraceTable {
 
     /**
      * The values of one attribute key, one row per owner. Where an owner has the key twice, the
-     * first counts.
+     * last counts.
      *
      * @param types {@link ValueType} for each owner; NIL where it lacks the key
      * @param values the value for each owner, as its type says

@@ -8,9 +8,9 @@ import java.util.List;
 public final class KeyValues {
     private KeyValues() {}
 
-    /** The first value of a key if it is a text, else "". */
+    /** The last value of a key if it is a text, else "". */
     public static String text(List<KeyValue> attributes, String key) {
-        for (KeyValue attribute : attributes) {
+        for (KeyValue attribute : attributes.reversed()) {
             if (attribute.getKey().equals(key)) {
                 return attribute.getValue().getStringValue();
             }

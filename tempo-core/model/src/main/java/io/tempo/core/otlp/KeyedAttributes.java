@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /**
  * The positions of a span's or resource's values for some {@link AttributeKeys}. For a duplicate
- * key the first value wins. Not thread-safe.
+ * key the last value wins. Not thread-safe.
  */
 public final class KeyedAttributes {
 
@@ -80,7 +80,7 @@ public final class KeyedAttributes {
     }
 
     private void put(int key, int valueFrom, int valueEnd) {
-        if (key >= 0 && from[key] < 0) {
+        if (key >= 0) {
             from[key] = valueFrom;
             end[key] = valueEnd;
         }

@@ -3,7 +3,7 @@ package io.tempo.core.block;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.parquet.LeafData;
 
-/** Collects the values of one attribute key as a column. The first value of an owner counts. */
+/** Collects the values of one attribute key as a column. */
 final class AttributeColumnBuilder extends AttributeCollector {
 
     final byte[] types;

@@ -161,8 +161,11 @@ final class AttributeLists {
                 }
                 return;
             }
-            // The last value of a key is the one that a dedicated column speaks of.
-            if (!route.fixed() && routed[r] != null) {
+            // The last value of a key is the one that its own column speaks of.
+            if (routed[r] != null && routed[r][position] != 0) {
+                if (route.fixed()) {
+                    addGeneric(routed[r][position] - 1);
+                }
                 routed[r][position] = 0;
             }
             r = route.next();

@@ -616,7 +616,7 @@ final class BlockTraceTable implements TraceTable {
         boolean any = false;
         for (int link = 0; link < types.length && keyId >= 0; link++) {
             for (int i = a.start()[link]; i < a.start()[link + 1]; i++) {
-                if (a.key()[i] == keyId && types[link] == ValueType.NIL) {
+                if (a.key()[i] == keyId) {
                     types[link] = a.type()[i];
                     values[link] = a.value()[i];
                     any = true;

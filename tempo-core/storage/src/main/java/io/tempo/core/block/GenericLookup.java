@@ -136,7 +136,7 @@ final class GenericLookup {
     }
 
     /**
-     * Gives the values of a key, the first of each owner.
+     * Gives the values of a key, the last of each owner.
      *
      * @param taken per owner not 0 if it is to be left out; null if none is
      */
@@ -325,7 +325,7 @@ final class GenericLookup {
         return byKey;
     }
 
-    /** Notes the attributes with a key, the first of each owner. */
+    /** Notes the attributes with a key, the last of each owner. */
     private void find(int keyId, byte[] taken) {
         pending = 0;
         if (asked == 2 || byKey != null) {
@@ -339,13 +339,11 @@ final class GenericLookup {
     private void findByKey(int keyId, byte[] taken) {
         AttributesByKey all = byKey();
         reserve(all.count(keyId));
-        int last = -1;
         for (int i = all.first(keyId); i < all.first(keyId + 1); i++) {
             int owner = all.owner(i);
-            if (owner != last && (taken == null || taken[owner] == ValueType.NIL)) {
+            if (taken == null || taken[owner] == ValueType.NIL) {
                 add(owner, all.attribute(i), all.entry(i));
             }
-            last = owner;
         }
     }
 
@@ -355,7 +353,6 @@ final class GenericLookup {
         byte[] definition = keys.keyDefinition;
         int present = ownerLevel + 1;
         int owner = 0;
-        int last = -1;
         int entry = -1;
         int counted = -1; // the attribute of that entry
         for (int attribute = 0; attribute < keys.count; attribute++) {
@@ -365,10 +362,9 @@ final class GenericLookup {
             while (start[owner + 1] <= attribute) {
                 owner++;
             }
-            if (owner == last || taken != null && taken[owner] != ValueType.NIL) {
+            if (taken != null && taken[owner] != ValueType.NIL) {
                 continue;
             }
-            last = owner;
             if (definition == null) {
                 entry = attribute;
             } else {
@@ -390,6 +386,9 @@ final class GenericLookup {
     }
 
     private void add(int owner, int attribute, int entry) {
+        if (pending > 0 && owners[pending - 1] == owner) {
+            pending--; // the owner has the key twice
+        }
         if (pending == owners.length) {
             reserve(Math.max(256, pending * 2));
         }

@@ -155,7 +155,12 @@ class BlockRoundTripProperties {
                 DedicatedColumn column = dedicatedColumn(kv.getKey());
                 if (fixedType != null && isScalar(kv.getValue(), fixedType)) {
                     fixed.put(kv.getKey(), kv);
-                } else if (column != null && isScalar(kv.getValue(), column.type())) {
+                    continue;
+                }
+                if (fixed.containsKey(kv.getKey()) && !kv.getKey().equals("service.name")) {
+                    generic.add(fixed.remove(kv.getKey()));
+                }
+                if (column != null && isScalar(kv.getValue(), column.type())) {
                     dedicated.put(kv.getKey(), kv);
                 } else if (column != null && v5 && isArray(kv.getValue(), column.type())) {
                     dedicated.put(kv.getKey(), scalarIfSingle(kv));

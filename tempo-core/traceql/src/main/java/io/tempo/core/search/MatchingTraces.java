@@ -6,7 +6,6 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.Bits;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
@@ -35,12 +34,12 @@ public final class MatchingTraces {
      * @throws TraceQlException if it is a metrics query
      */
     public static MatchingTraces of(Query query) {
-        return new MatchingTraces(QueryPlan.of(query, Dialect.REFERENCE), 0, 0);
+        return new MatchingTraces(QueryPlan.of(query), 0, 0);
     }
 
     /** Likewise, of a pipeline alone. */
     public static MatchingTraces of(Pipeline pipeline) {
-        return new MatchingTraces(QueryPlan.of(pipeline, Dialect.REFERENCE), 0, 0);
+        return new MatchingTraces(QueryPlan.of(pipeline), 0, 0);
     }
 
     /** The columns that {@link #in} is expected to read. */

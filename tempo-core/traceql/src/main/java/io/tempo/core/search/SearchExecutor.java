@@ -4,7 +4,6 @@ import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQlException;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 
@@ -35,7 +34,7 @@ public final class SearchExecutor implements TraceSearch {
      * @throws TraceQlException if it is one that finds no spans
      */
     public static SearchExecutor of(Query query) {
-        return new SearchExecutor(QueryPlan.of(query, Dialect.REFERENCE), DetailsHint.of(query));
+        return new SearchExecutor(QueryPlan.of(query), DetailsHint.of(query));
     }
 
     @Override

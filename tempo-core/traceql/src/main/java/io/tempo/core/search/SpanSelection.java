@@ -9,7 +9,6 @@ import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.engine.Bits;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.WindowOverlap;
 
@@ -25,8 +24,7 @@ final class SpanSelection {
                                     new SpansetFilter(
                                             new Literal(Static.TRUE, Position.NONE),
                                             Position.NONE)),
-                            Position.NONE),
-                    Dialect.CONTRACT);
+                            Position.NONE));
 
     private final TraceTable table;
     private final Bits spans;

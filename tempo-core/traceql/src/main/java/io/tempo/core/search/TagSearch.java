@@ -18,7 +18,6 @@ import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.Status;
 import io.tempo.core.traceql.engine.Bits;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 
@@ -163,8 +162,7 @@ public final class TagSearch implements TraceSearch {
 
     private static QueryPlan plan(FieldExpression expression) {
         return QueryPlan.of(
-                new Pipeline(List.of(new SpansetFilter(expression, Position.NONE)), Position.NONE),
-                Dialect.CONTRACT);
+                new Pipeline(List.of(new SpansetFilter(expression, Position.NONE)), Position.NONE));
     }
 
     @Override

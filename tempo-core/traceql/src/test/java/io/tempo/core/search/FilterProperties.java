@@ -19,7 +19,6 @@ import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
-import io.tempo.core.traceql.engine.Dialect;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -57,7 +56,7 @@ class FilterProperties {
                 }
             }
             Set<Long> found = new TreeSet<>();
-            for (TraceMatch match : Searches.search(text, Dialect.CONTRACT, List.of(table))) {
+            for (TraceMatch match : Searches.search(text, List.of(table))) {
                 match.spanSets().forEach(s -> s.spans().forEach(span -> found.add(span.spanId())));
             }
             assertThat(found).as(text).isEqualTo(expected);
@@ -81,16 +80,16 @@ class FilterProperties {
             String text = "{ " + expression(random, i % 3) + " }";
             SearchExecutor search;
             try {
-                search = Searches.executor(text, Dialect.REFERENCE);
+                search = Searches.executor(text);
             } catch (TraceQlException e) {
                 continue; // types that cannot meet
             }
-            List<TraceMatch> expected = Searches.search(text, Dialect.REFERENCE, List.of(plain));
+            List<TraceMatch> expected = Searches.search(text, List.of(plain));
             TraceTable table = stored.table(0);
             if (!search.readAhead(table, SearchRequest.EVERYTHING)) {
                 assertThat(expected).as(text).isEmpty();
             }
-            assertThat(Searches.search(text, Dialect.REFERENCE, List.of(table)))
+            assertThat(Searches.search(text, List.of(table)))
                     .as(text)
                     .isEqualTo(expected);
         }

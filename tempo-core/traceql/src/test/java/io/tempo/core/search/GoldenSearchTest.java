@@ -24,7 +24,6 @@ import io.tempo.core.testing.GoldenSpans;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 
@@ -151,6 +150,6 @@ class GoldenSearchTest {
 
     private static QueryPlan filter(String text) {
         Query query = TraceQl.parseAndValidate(text);
-        return QueryPlan.of(query, Dialect.REFERENCE);
+        return QueryPlan.of(query);
     }
 }

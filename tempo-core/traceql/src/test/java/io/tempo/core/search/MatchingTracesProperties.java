@@ -8,7 +8,6 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.RandomSpans;
 import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.engine.Dialect;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -38,7 +37,7 @@ class MatchingTracesProperties {
         SpanTable table = new SpanTable(new RandomSpans(seed).columns);
         for (String query : QUERIES) {
             Set<TraceId> expected =
-                    Searches.search(query, Dialect.REFERENCE, List.of(table)).stream()
+                    Searches.search(query, List.of(table)).stream()
                             .map(TraceMatch::traceId)
                             .collect(Collectors.toCollection(TreeSet::new));
             assertThat(matches(MatchingTraces.of(TraceQl.parseAndValidate(query)), table))

@@ -12,7 +12,6 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.testing.Traces;
 import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.engine.Dialect;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -80,7 +79,7 @@ class NestedValuesTest {
                         TableSource.written(spans, BlockVersion.VPARQUET5).table(0))) {
             String query = "{ " + condition + " }";
             assertThat(
-                            Searches.search(query, Dialect.REFERENCE, List.of(table)).stream()
+                            Searches.search(query, List.of(table)).stream()
                                     .map(trace -> trace.traceId().toHex().replace("0", "")))
                     .containsExactlyInAnyOrder(traces.split(""));
             assertThat(MatchingTraces.of(TraceQl.parseAndValidate(query)).in(table).cardinality())

@@ -14,7 +14,6 @@ import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.testing.Traces;
 import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.SearchStats;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,10 +78,7 @@ class OtherTypesTest {
     @EnumSource
     void areGroupedInBlocksThatExist(TableSource source) throws Exception {
         assertThat(
-                        Searches.search(
-                                        "{ } | by(span.http.status_code)",
-                                        Dialect.REFERENCE,
-                                        List.of(source.table()))
+                        Searches.search("{ } | by(span.http.status_code)", List.of(source.table()))
                                 .stream()
                                 .flatMap(trace -> trace.spanSets().stream())
                                 .map(set -> texts(set.attributes())))
@@ -90,10 +86,7 @@ class OtherTypesTest {
     }
 
     private static List<String> groups(String query, TraceTable table) {
-        return Searches.search(query, Dialect.REFERENCE, List.of(table))
-                .getFirst()
-                .spanSets()
-                .stream()
+        return Searches.search(query, List.of(table)).getFirst().spanSets().stream()
                 .map(
                         set ->
                                 texts(set.attributes())

@@ -3,7 +3,6 @@ package io.tempo.core.search;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.load.LoadShape;
 import io.tempo.core.testing.LoadBlocks;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.SearchStats;
 
 import java.lang.management.ManagementFactory;
@@ -65,7 +64,7 @@ final class SearchCost {
                 long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
                 result = new TopTraces(limit);
                 stats = new SearchStats();
-                SearchExecutor executor = Searches.executor(query, Dialect.REFERENCE);
+                SearchExecutor executor = Searches.executor(query);
                 SearchRequest request =
                         new SearchRequest(START, START + 1_000_000 * SECOND, 3, () -> false);
                 for (BlockReader reader : readers) {

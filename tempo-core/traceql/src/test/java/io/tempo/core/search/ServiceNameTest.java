@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.SearchStats;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,10 +49,7 @@ class ServiceNameTest {
                         "{ } | by(.service.name)",
                         "{ } | select(resource.service.name)")) {
             SpanSetMatch nameless =
-                    Searches.search(query, Dialect.REFERENCE, List.of(table))
-                            .getFirst()
-                            .spanSets()
-                            .getFirst();
+                    Searches.search(query, List.of(table)).getFirst().spanSets().getFirst();
             assertThat(nameless.spans().getFirst().attributes())
                     .as(query)
                     .singleElement()
@@ -79,7 +75,7 @@ class ServiceNameTest {
     }
 
     private static List<Long> spans(String query, TraceTable table) {
-        return Searches.search(query, Dialect.REFERENCE, List.of(table)).stream()
+        return Searches.search(query, List.of(table)).stream()
                 .flatMap(trace -> trace.spanSets().stream())
                 .flatMap(set -> set.spans().stream())
                 .map(SpanMatch::spanId)

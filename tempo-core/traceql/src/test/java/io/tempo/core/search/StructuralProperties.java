@@ -10,7 +10,6 @@ import io.tempo.core.testing.GoldenSpans;
 import io.tempo.core.testing.RandomSpans;
 import io.tempo.core.traceql.SpansetOperator;
 import io.tempo.core.traceql.SpansetOperator.Form;
-import io.tempo.core.traceql.engine.Dialect;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -157,7 +156,7 @@ class StructuralProperties {
         }
         String query = left + " " + operator + " " + right;
         Set<Long> found = new TreeSet<>();
-        for (TraceMatch match : Searches.search(query, Dialect.CONTRACT, List.of(table))) {
+        for (TraceMatch match : Searches.search(query, List.of(table))) {
             match.spanSets().forEach(s -> s.spans().forEach(span -> found.add(span.spanId())));
         }
         assertThat(found).as(query).isEqualTo(expected);

@@ -11,7 +11,6 @@ import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.TestSpans;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.SearchStats;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -74,7 +73,7 @@ class TableSearchTest {
             String query, TraceTable table, long endSeconds, TopTraces result) {
         SearchStats stats = new SearchStats();
         SearchRequest request = new SearchRequest(0, SECONDS.toNanos(endSeconds), 0, () -> false);
-        Searches.executor(query, Dialect.REFERENCE).evaluate(table, request, result, stats);
+        Searches.executor(query).evaluate(table, request, result, stats);
         return stats;
     }
 
@@ -91,8 +90,7 @@ class TableSearchTest {
                 "{ } | avg(span.size) > 660",
             })
     void resultsAreThoseOfTheSameSpansInMemory(String query) {
-        List<TraceMatch> all =
-                Searches.search(query, Dialect.REFERENCE, List.of(new SpanTable(spans)));
+        List<TraceMatch> all = Searches.search(query, List.of(new SpanTable(spans)));
         for (int end : new int[] {TRACES, TRACES / 2}) {
             for (int floor : new int[] {0, end - 100, end - 1}) {
                 TopTraces result = newest(4, floor);

@@ -17,7 +17,6 @@ import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.engine.Dialect;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -74,7 +73,7 @@ final class WordsTest {
     }
 
     private static List<SpanMatch> found(String query, TraceTable table) {
-        return Searches.search(query, Dialect.REFERENCE, List.of(table)).stream()
+        return Searches.search(query, List.of(table)).stream()
                 .flatMap(trace -> trace.spanSets().stream())
                 .flatMap(set -> set.spans().stream())
                 .toList();

@@ -7,7 +7,6 @@ import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.testing.WorkedFixture;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 
 import org.junit.jupiter.api.Test;
@@ -46,7 +45,7 @@ class WorkedFixtureTest {
                 "{ span.arr =~ \"a|z\" } # s1",
                 "{ span.arr != \"z\" } # s1",
                 "{ span.one = \"x\" } # s1",
-                "{ span.arr != \"a\" } # ",
+                "{ span.arr != \"a\" } # s1",
                 "{ span.arr !~ \"a\" } # ",
                 "{ span.arr !~ \"z.*\" } # s1",
                 "{ span.iarr = 2 && span.iarr = 3 } # s1",
@@ -106,7 +105,7 @@ class WorkedFixtureTest {
                 "{ span.int * 2 > 10 || name =~ `(?i)SOLO-A` } # s2 s3 · b1",
             })
     void findsSpans(String query, String expected) {
-        assertThat(render(query, Dialect.CONTRACT, true))
+        assertThat(render(query, true))
                 .as(query)
                 .isEqualTo(expected == null ? "" : expected);
     }
@@ -123,7 +122,7 @@ class WorkedFixtureTest {
                 "{ span.int > parent.span.int } # s2 s3",
             })
     void looksAtParents(String query, String expected) {
-        assertThat(render(query, Dialect.CONTRACT, true)).as(query).isEqualTo(expected);
+        assertThat(render(query, true)).as(query).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -148,18 +147,13 @@ class WorkedFixtureTest {
                 "{ status = error } | select(span.int) # s3",
             })
     void computesOverSpansets(String query, String expected) {
-        assertThat(render(query, Dialect.CONTRACT, false)).as(query).isEqualTo(expected);
+        assertThat(render(query, false)).as(query).isEqualTo(expected);
     }
 
     @Test
     void theSmallerOperandOfALogicalOperatorComesFirst() {
-        assertThat(render("{ kind = client } && { }", Dialect.CONTRACT, false))
+        assertThat(render("{ kind = client } && { }", false))
                 .isEqualTo("s3 s1 s2 s4 s5");
-    }
-
-    @Test
-    void theReferenceComparesElementsOfArraysOneByOne() {
-        assertThat(render("{ span.arr != \"a\" }", Dialect.REFERENCE, true)).isEqualTo("s1");
     }
 
     @Test
@@ -167,7 +161,6 @@ class WorkedFixtureTest {
         List<TraceMatch> matches =
                 Searches.search(
                         "{ span.int > 7 && status = error } | select(resource.foo, kind, name)",
-                        Dialect.CONTRACT,
                         List.of(table));
         SpanMatch span = matches.getFirst().spanSets().getFirst().spans().getFirst();
         assertThat(span.name()).isEqualTo("leaf");
@@ -179,7 +172,7 @@ class WorkedFixtureTest {
     @Test
     void ofAnArrayOnlyElementsThatPassAreShown() {
         List<TraceMatch> matches =
-                Searches.search("{ span.iarr > 2 }", Dialect.CONTRACT, List.of(table));
+                Searches.search("{ span.iarr > 2 }", List.of(table));
         assertThat(matches.getFirst().spanSets().getFirst().spans().getFirst().attributes())
                 .extracting(WorkedFixtureTest::text)
                 .containsExactly("iarr=3");
@@ -187,7 +180,7 @@ class WorkedFixtureTest {
 
     @Test
     void aTraceCarriesItsSummary() {
-        TraceMatch b = Searches.search("{ }", Dialect.CONTRACT, List.of(table)).getFirst();
+        TraceMatch b = Searches.search("{ }", List.of(table)).getFirst();
         assertThat(b.traceId().low()).isEqualTo(WorkedFixture.B);
         assertThat(b.rootService()).isEqualTo("solo");
         assertThat(b.rootName()).isEqualTo("solo-b");
@@ -210,13 +203,13 @@ class WorkedFixtureTest {
                 "({ } | by(name)) > ({ }) # coalesce",
             })
     void saysWhatCannotBeEvaluated(String query, String message) {
-        assertThatThrownBy(() -> render(query, Dialect.CONTRACT, true))
+        assertThatThrownBy(() -> render(query, true))
                 .isInstanceOf(TraceQlEvaluationException.class)
                 .hasMessageContaining(message);
     }
 
-    private String render(String query, Dialect dialect, boolean sorted) {
-        List<TraceMatch> matches = Searches.search(query, dialect, List.of(table));
+    private String render(String query, boolean sorted) {
+        List<TraceMatch> matches = Searches.search(query, List.of(table));
         List<String> traces = new ArrayList<>();
         for (TraceMatch match : matches.reversed()) {
             List<String> sets = new ArrayList<>();

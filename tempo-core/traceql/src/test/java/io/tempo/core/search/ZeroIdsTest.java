@@ -6,7 +6,6 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.testing.Traces;
-import io.tempo.core.traceql.engine.Dialect;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -29,10 +28,11 @@ class ZeroIdsTest {
         assertThat(spans("{ rootName = \"whole root\" }", source)).containsExactly(3L);
         assertThat(spans("{ rootName = \"SELECT\" }", source)).isEmpty();
         assertThat(spans("{ name = \"GET /cart\" } > { }", source)).containsExactly(2L);
+        assertThat(spans("{ span:parentID = \"0000000000000001\" }", source)).containsExactly(2L);
         assertThat(spans("{ span:childCount = 1 }", source)).containsExactly(1L);
         assertThat(spans("{ span:parentID = \"0000000000000000\" }", source))
                 .containsExactly(3L, 1L);
-        assertThat(Searches.search("{ kind = client }", Dialect.REFERENCE, List.of(source.table())))
+        assertThat(Searches.search("{ kind = client }", List.of(source.table())))
                 .singleElement()
                 .satisfies(
                         trace -> {
@@ -70,7 +70,7 @@ class ZeroIdsTest {
 
     /** Ids of the spans that a query finds, the newest trace's first. */
     private static List<Long> spans(String query, TableSource source) throws Exception {
-        return Searches.search(query, Dialect.REFERENCE, List.of(source.table())).stream()
+        return Searches.search(query, List.of(source.table())).stream()
                 .flatMap(trace -> trace.spanSets().stream())
                 .flatMap(set -> set.spans().stream())
                 .map(SpanMatch::spanId)

@@ -43,11 +43,13 @@ public final class NaiveEvaluator {
         }
     }
 
+    private FieldExpression filter;
     private Child event;
     private Child link;
 
     /** Whether a filter keeps a span. */
     public boolean matches(FieldExpression filter, Model span) {
+        this.filter = filter;
         if (isConjunction(filter)) {
             List<FieldExpression> leaves = new ArrayList<>();
             leaves(filter, leaves);
@@ -271,7 +273,7 @@ public final class NaiveEvaluator {
         };
     }
 
-    private static Object binary(BinaryOperation b, Object left, Object right) {
+    private Object binary(BinaryOperation b, Object left, Object right) {
         Operator op = b.operator();
         if (op.isArithmetic()) {
             if (!isNumber(left) || !isNumber(right)) {
@@ -282,17 +284,28 @@ public final class NaiveEvaluator {
                     : (Object) arithmetic(op, number(left), number(right));
         }
         if (left instanceof List<?> list) {
-            return over(list, op, element -> compare(op, element, right));
+            return over(list, b, element -> compare(op, element, right));
         }
         if (right instanceof List<?> list) {
-            return over(list, op, element -> compare(op, left, element));
+            return over(list, b, element -> compare(op, left, element));
         }
         return compare(op, left, right);
     }
 
-    private static boolean over(
-            List<?> list, Operator op, java.util.function.Function<Object, Boolean> test) {
-        if (op == Operator.NOT_EQUAL || op == Operator.NOT_REGEX) {
+    /** Whether a comparison is one of a field with a literal, with only logic around it. */
+    private static boolean isCondition(BinaryOperation comparison, FieldExpression of) {
+        return switch (of) {
+            case UnaryOperation u -> isCondition(comparison, u.operand());
+            case BinaryOperation b when b.operator().isLogical() ->
+                    isCondition(comparison, b.left()) || isCondition(comparison, b.right());
+            default -> of == comparison && isPlain(of);
+        };
+    }
+
+    private boolean over(
+            List<?> list, BinaryOperation b, java.util.function.Function<Object, Boolean> test) {
+        Operator op = b.operator();
+        if (op == Operator.NOT_REGEX || op == Operator.NOT_EQUAL && !isCondition(b, filter)) {
             return list.stream().allMatch(test::apply);
         }
         return list.stream().anyMatch(test::apply);

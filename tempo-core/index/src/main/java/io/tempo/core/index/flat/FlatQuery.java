@@ -7,7 +7,6 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.metrics.MetricsPlan;
@@ -86,7 +85,7 @@ public final class FlatQuery {
      * FlatScan#traces}; empty if it has none.
      */
     public static Optional<FlatQuery> ofConditions(Pipeline filter) {
-        List<QueryPlan> plans = List.of(QueryPlan.of(filter, Dialect.REFERENCE));
+        List<QueryPlan> plans = List.of(QueryPlan.of(filter));
         List<TableColumn> columns =
                 RowFilter.columns(RowFilter.of(plans, Optional.empty())).toList();
         return columns.isEmpty()

@@ -7,7 +7,6 @@ import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.Stage;
 import io.tempo.core.traceql.Static;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
@@ -26,7 +25,7 @@ public final class Filters {
         List<Stage> stages =
                 (conditions.isEmpty() ? List.of(TRUE) : conditions)
                         .stream().<Stage>map(each -> new SpansetFilter(each, each.at())).toList();
-        return QueryPlan.of(new Pipeline(stages, TRUE.at()), Dialect.REFERENCE);
+        return QueryPlan.of(new Pipeline(stages, TRUE.at()));
     }
 
     /** Runs a plan without a time window. */

@@ -23,7 +23,6 @@ import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.Bits;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.core.traceql.metrics.MetricsPlan;
@@ -303,8 +302,7 @@ final class FlatTableProperties {
 
     private void compareValues(String condition, String tag, SearchRequest window)
             throws IOException {
-        QueryPlan filter =
-                QueryPlan.of(TraceQl.parseAndValidate("{" + condition + "}"), Dialect.REFERENCE);
+        QueryPlan filter = QueryPlan.of(TraceQl.parseAndValidate("{" + condition + "}"));
         Field field = TraceQl.parseAttribute(tag);
         TagValues scanned = new TagValues(field, filter, 0, 0);
         TagValues flat = new TagValues(field, filter, 0, 0);

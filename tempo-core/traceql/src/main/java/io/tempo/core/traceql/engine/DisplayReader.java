@@ -89,8 +89,7 @@ final class DisplayReader {
                                     attributes,
                                     c.operator(),
                                     c.literal(),
-                                    c.text(),
-                                    context.dialect));
+                                    c.text()));
                 } else {
                     ownerTests.add(c.bind(context, column));
                 }

@@ -72,7 +72,7 @@ sealed interface FieldTest {
             case Comparison c ->
                     new OwnerTest.Attributes(
                             column,
-                            ValueTest.of(column, c.operator, c.literal, c.text, context.dialect));
+                            ValueTest.of(column, c.operator, c.literal, c.text));
             case Presence presence -> new OwnerTest.Presence(column, presence.present);
             case Bool bool -> new OwnerTest.Single(owner -> test(bool, column, owner));
             case IsBool isBool ->
@@ -158,13 +158,6 @@ sealed interface FieldTest {
                 return new OwnerTest.Constant(c.operator == Operator.NOT_EQUAL);
             }
             long wanted = HexFormat.fromHexDigitsToLong(text);
-            if (context.dialect == Dialect.REFERENCE
-                    && id == Column.Id.SPAN_PARENT_ID
-                    && c.operator == Operator.EQUAL
-                    && wanted != 0
-                    && wanted >>> 56 == 0) {
-                return new OwnerTest.Constant(false);
-            }
             return new OwnerTest.Numbers(
                     context.table.numbers(field), NumberTest.ofCode(c.operator, wanted));
         }

@@ -25,14 +25,12 @@ import java.util.function.BooleanSupplier;
 public final class QueryPlan {
 
     private final Pipeline pipeline;
-    private final Dialect dialect;
     private final CompiledRegexes regexes = new CompiledRegexes();
     private final DisplayedFields displayed;
     private final boolean sameChild;
 
-    private QueryPlan(Pipeline pipeline, Dialect dialect) {
+    private QueryPlan(Pipeline pipeline) {
         this.pipeline = pipeline;
-        this.dialect = dialect;
         this.displayed = DisplayedFields.of(pipeline, regexes);
         this.sameChild = isConjunctive(pipeline);
     }
@@ -44,11 +42,11 @@ public final class QueryPlan {
      * @param query parsed and validated
      * @throws TraceQlException for arithmetic between metrics queries, which finds no spans
      */
-    public static QueryPlan of(Query query, Dialect dialect) {
+    public static QueryPlan of(Query query) {
         return switch (query.body()) {
-            case Pipeline pipeline -> new QueryPlan(pipeline, dialect);
+            case Pipeline pipeline -> new QueryPlan(pipeline);
             case MetricsExpression.MetricsQuery metrics ->
-                    new QueryPlan(metrics.pipeline(), dialect);
+                    new QueryPlan(metrics.pipeline());
             case MetricsMath math ->
                     throw new TraceQlException(
                             TraceQlException.Kind.UNSUPPORTED,
@@ -58,8 +56,8 @@ public final class QueryPlan {
     }
 
     /** Plans a pipeline alone. */
-    public static QueryPlan of(Pipeline pipeline, Dialect dialect) {
-        return new QueryPlan(pipeline, dialect);
+    public static QueryPlan of(Pipeline pipeline) {
+        return new QueryPlan(pipeline);
     }
 
     /**
@@ -127,7 +125,7 @@ public final class QueryPlan {
      * window is as for {@link #evaluate}.
      */
     public boolean mayMatch(TraceTable table, long startNanos, long endNanos) {
-        TableContext context = new TableContext(table, regexes, dialect, () -> false);
+        TableContext context = new TableContext(table, regexes, () -> false);
         return WindowOverlap.of(table, startNanos, endNanos) != WindowOverlap.NONE
                 && !new StageNode.Sequence(context, pipeline, sameChild).isImpossible();
     }
@@ -165,7 +163,7 @@ public final class QueryPlan {
      */
     public TableEvaluation evaluate(
             TraceTable table, long startNanos, long endNanos, BooleanSupplier cancelled) {
-        TableContext context = new TableContext(table, regexes, dialect, cancelled);
+        TableContext context = new TableContext(table, regexes, cancelled);
         return new TableEvaluation(context, pipeline, displayed, sameChild, startNanos, endNanos);
     }
 }

@@ -18,7 +18,6 @@ final class TableContext {
 
     final TraceTable table;
     final CompiledRegexes regexes;
-    final Dialect dialect;
     private final BooleanSupplier cancelled;
     private final Map<SearchWords, WordMatches> wordMatches = new HashMap<>();
     private int[] spanTrace;
@@ -27,10 +26,9 @@ final class TableContext {
     private Calls calls;
 
     TableContext(
-            TraceTable table, CompiledRegexes regexes, Dialect dialect, BooleanSupplier cancelled) {
+            TraceTable table, CompiledRegexes regexes, BooleanSupplier cancelled) {
         this.table = table;
         this.regexes = regexes;
-        this.dialect = dialect;
         this.cancelled = cancelled;
     }
 

@@ -51,11 +51,8 @@ final class ValueTest {
             AttributeColumn column,
             Operator operator,
             Static literal,
-            TextTest text,
-            Dialect dialect) {
-        boolean every =
-                operator == Operator.NOT_REGEX
-                        || operator == Operator.NOT_EQUAL && dialect == Dialect.CONTRACT;
+            TextTest text) {
+        boolean every = operator == Operator.NOT_REGEX;
         ByteStrings strings = column.strings();
         return switch (literal) {
             case Static.StringValue s ->

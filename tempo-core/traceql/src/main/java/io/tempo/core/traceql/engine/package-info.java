@@ -5,8 +5,8 @@
  * io.tempo.core.traceql.engine.TableEvaluation} binds it to one table. Filters run first, over
  * whole columns: each becomes a bitset of spans. Only then, and only for traces that somebody
  * wants, are spansets built and the rest of the pipeline run. Semantics are those of TraceQL's
- * specification, sections 4 and 5; {@link io.tempo.core.traceql.engine.Dialect} names where a
- * choice is open.
+ * specification, sections 4 and 5, except that {@code attribute != literal} holds for an array if
+ * some element differs, as in Tempo.
  *
  * <p>Nothing here knows where a table comes from, or what becomes of the answer.
  */

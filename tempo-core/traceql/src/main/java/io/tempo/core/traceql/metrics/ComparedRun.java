@@ -13,7 +13,6 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.StaticType;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.EntryKeys;
 import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.QueryPlan;
@@ -120,7 +119,7 @@ final class ComparedRun {
 
     static QueryPlan selection(MetricsFunction.Compare function) {
         return QueryPlan.of(
-                new Pipeline(List.of(function.filter()), Position.NONE), Dialect.REFERENCE);
+                new Pipeline(List.of(function.filter()), Position.NONE));
     }
 
     /** Compares the fields whose columns are wanted. */

@@ -8,7 +8,6 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Hints;
 import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.Pipeline;
-import io.tempo.core.traceql.engine.Dialect;
 import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.QueryPlan;
 
@@ -42,7 +41,7 @@ record MetricsUnit(
             Hints hints,
             int exemplars,
             MetricsRequest request) {
-        QueryPlan plan = QueryPlan.of(pipeline, Dialect.REFERENCE);
+        QueryPlan plan = QueryPlan.of(pipeline);
         Set<Field> fields = new LinkedHashSet<>();
         boolean hasExemplars =
                 switch (function) {

@@ -19,8 +19,7 @@ class CountBoundTest {
     private static final TraceTable TABLE = new SpanTable(GoldenSpans.columns());
 
     private static TableEvaluation evaluate(String query) {
-        return QueryPlan.of(TraceQl.parseAndValidate(query), Dialect.REFERENCE)
-                .evaluate(TABLE, 0, 0, () -> false);
+        return QueryPlan.of(TraceQl.parseAndValidate(query)).evaluate(TABLE, 0, 0, () -> false);
     }
 
     /** For each trace, the sizes of its spansets. */
