@@ -7,7 +7,6 @@ import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.memory.MemoryAccount;
-import io.tempo.core.tasks.LowPriority;
 import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
@@ -21,10 +20,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 
-/**
- * Polls a scheduler for jobs and runs them, one at a time, on a thread of low priority.
- * Thread-safe.
- */
+/** Polls a scheduler for jobs and runs them, one at a time. Thread-safe. */
 public final class BackendWorker implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackendWorker.class);
@@ -37,7 +33,7 @@ public final class BackendWorker implements AutoCloseable {
     /** The share of the processors from which a merge yields to other work. */
     private static final double BUSY = 0.6;
 
-    /** A job lets a burst pass. With longer waits, blocks would pile up under steady ingest. */
+    /** A job lets a burst pass. */
     private static final int MAX_WAIT_SECONDS = 5;
 
     /** One in this many requests for a job asks for an index job first. */
@@ -109,20 +105,18 @@ public final class BackendWorker implements AutoCloseable {
     }
 
     private void work() {
-        boolean polite = false;
+        boolean hasBacklog = false;
         int without = 0;
         while (!idle(without == 0 ? Duration.ZERO : waitAfter(without))) {
             Optional<BlockJob> job = next();
             if (job.isEmpty()) {
                 without++;
+                hasBacklog = false;
                 continue;
             }
             without = 0;
-            if (!polite) {
-                LowPriority.COMPACTION.applyToThisThread();
-                polite = true;
-            }
-            report(job.get(), run(job.get()));
+            report(job.get(), run(job.get(), hasBacklog));
+            hasBacklog = true;
         }
     }
 
@@ -193,13 +187,15 @@ public final class BackendWorker implements AutoCloseable {
         return now.isEmpty() ? Optional.empty() : Optional.of(now);
     }
 
-    private BlockJobResult run(BlockJob job) {
+    /** Only a job that follows a pause lets other work go first, so jobs cannot pile up. */
+    private BlockJobResult run(BlockJob job, boolean hasBacklog) {
         synchronized (this) {
             current = job;
         }
         try {
             boolean indexes = job.kind() == JobKind.INDEX;
-            if ((indexes || job.operation() instanceof BlockJob.Merge) && !letOthersGoFirst(job)) {
+            boolean mayWait = !hasBacklog && (indexes || job.operation() instanceof BlockJob.Merge);
+            if (mayWait && !letOthersGoFirst(job)) {
                 return new BlockJobResult.Returned();
             }
             memory.set(indexes ? indexer.heapBytes() : 0);

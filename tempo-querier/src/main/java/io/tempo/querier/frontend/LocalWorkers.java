@@ -1,6 +1,5 @@
 package io.tempo.querier.frontend;
 
-import io.tempo.core.tasks.LowPriority;
 import io.tempo.querier.job.JobRunner;
 
 import java.util.concurrent.ExecutorService;
@@ -30,8 +29,7 @@ public final class LocalWorkers implements AutoCloseable {
      */
     public LocalWorkers(JobQueue queue, JobRunner runner, int width, int scans, int waitingScans) {
         this.runner = runner;
-        ThreadFactory factory =
-                LowPriority.QUERIES.of(Thread.ofPlatform().daemon().name("querier-", 0).factory());
+        ThreadFactory factory = Thread.ofPlatform().daemon().name("querier-", 0).factory();
         this.threads =
                 waitingScans == 0
                         ? Executors.newFixedThreadPool(width, factory)
