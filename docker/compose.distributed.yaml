@@ -37,7 +37,7 @@ services:
       dockerfile: docker/Dockerfile
     pull_policy: build
     command: ["-target=distributor", "-config.file=/etc/tempo/tempo.yaml", "-config.expand-env"]
-    ports: ["4317:4317", "4318:4318"]
+    ports: ["127.0.0.1:4317:4317", "127.0.0.1:4318:4318"]
 
   live-store-zone-a-0:
     <<: *component
@@ -65,7 +65,7 @@ services:
   query-frontend:
     <<: *component
     command: ["-target=query-frontend", "-config.file=/etc/tempo/tempo.yaml", "-config.expand-env"]
-    ports: ["3200:3200"]
+    ports: ["127.0.0.1:3200:3200"]
 
   querier-0:
     <<: *component
@@ -146,7 +146,7 @@ services:
     volumes:
       - ./prometheus.yaml:/etc/prometheus/prometheus.yml:ro
       - ../monitoring/alerts.yaml:/etc/prometheus/alerts.yaml:ro
-    ports: ["9090:9090"]
+    ports: ["127.0.0.1:9090:9090"]
 
   grafana:
     image: grafana/grafana:13.3.2
@@ -159,7 +159,7 @@ services:
       - ./grafana/distributed.yaml:/etc/grafana/provisioning/datasources/tempo.yaml:ro
       - ./grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/tempo.yaml:ro
       - ../monitoring/dashboard.json:/etc/grafana/dashboards/tempo.json:ro
-    ports: ["3000:3000"]
+    ports: ["127.0.0.1:3000:3000"]
 
 volumes:
   blocks:

@@ -49,7 +49,7 @@ services:
     mem_limit: 128m
     volumes:
       - ./haproxy.peers.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro
-    ports: ["3200:3200", "4317:4317", "4318:4318"]
+    ports: ["127.0.0.1:3200:3200", "127.0.0.1:4317:4317", "127.0.0.1:4318:4318"]
 
   minio:
     image: pgsty/silo:RELEASE.2026-11-12T00-00-00Z
@@ -83,7 +83,7 @@ services:
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--enable-feature=exemplar-storage"]
     volumes:
       - ./prometheus.peers.yaml:/etc/prometheus/prometheus.yml:ro
-    ports: ["9090:9090"]
+    ports: ["127.0.0.1:9090:9090"]
 
   grafana:
     image: grafana/grafana:13.3.2
@@ -94,7 +94,7 @@ services:
       GF_AUTH_ANONYMOUS_ORG_ROLE: Admin
     volumes:
       - ./grafana/tempo.yaml:/etc/grafana/provisioning/datasources/tempo.yaml:ro
-    ports: ["3000:3000"]
+    ports: ["127.0.0.1:3000:3000"]
 
 volumes:
   blocks:

@@ -16,7 +16,7 @@ services:
     volumes:
       - ../config/single-process.yaml:/etc/tempo/tempo.yaml:ro
       - tempo-data:/var/tempo
-    ports: ["3200:3200", "4317:4317", "4318:4318"]
+    ports: ["127.0.0.1:3200:3200", "127.0.0.1:4317:4317", "127.0.0.1:4318:4318"]
     mem_limit: 2g
 
   prometheus:
@@ -25,7 +25,7 @@ services:
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--enable-feature=exemplar-storage"]
     volumes:
       - ./prometheus.single.yaml:/etc/prometheus/prometheus.yml:ro
-    ports: ["9090:9090"]
+    ports: ["127.0.0.1:9090:9090"]
 
   grafana:
     image: grafana/grafana:13.3.2
@@ -36,7 +36,7 @@ services:
       GF_AUTH_ANONYMOUS_ORG_ROLE: Admin
     volumes:
       - ./grafana/tempo.yaml:/etc/grafana/provisioning/datasources/tempo.yaml:ro
-    ports: ["3000:3000"]
+    ports: ["127.0.0.1:3000:3000"]
 
 volumes:
   tempo-data:

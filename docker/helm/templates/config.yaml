@@ -4,7 +4,7 @@ metadata:
   name: {{ include "tempo.configName" . }}
   labels: {{- include "tempo.labels" $ | nindent 4 }}
   # Pods that are held, or not yet replaced, still mount an earlier one.
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: Prune=false}
 data:
   tempo.yaml: |
     {{- include "tempo.config" . | nindent 4 }}

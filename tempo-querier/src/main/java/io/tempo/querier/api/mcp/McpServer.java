@@ -104,7 +104,7 @@ public final class McpServer<C> {
                 }
                 StatelessRevision.check(method, params, headers);
             }
-            ObjectNode result = result(method, params, caller, stateless);
+            ObjectNode result = result(method, params, caller);
             if (stateless) {
                 StatelessRevision.complete(method, result, serverInfo());
             }
@@ -134,14 +134,14 @@ public final class McpServer<C> {
         return request;
     }
 
-    private ObjectNode result(String method, JsonNode params, C caller, boolean stateless)
+    private ObjectNode result(String method, JsonNode params, C caller)
             throws RpcException {
         return switch (method) {
             case "server/discover" ->
                     description().set("supportedVersions", StatelessRevision.supported());
             case "ping" -> NODES.objectNode();
             case "tools/list" -> listTools();
-            case "tools/call" -> callTool(params, caller, stateless);
+            case "tools/call" -> callTool(params, caller);
             case "resources/list" -> listDocuments();
             case "resources/read" -> readDocument(params);
             case "resources/templates/list" -> {
@@ -213,7 +213,7 @@ public final class McpServer<C> {
         return result;
     }
 
-    private ObjectNode callTool(JsonNode params, C caller, boolean stateless) throws RpcException {
+    private ObjectNode callTool(JsonNode params, C caller) throws RpcException {
         String name = params.path("name").asText();
         Tool<C> tool = tools.get(name);
         if (tool == null) {
@@ -225,11 +225,8 @@ public final class McpServer<C> {
         try {
             arguments = arguments(tool, params.path("arguments"));
         } catch (RpcException e) {
-            // The stateless revision shows the mistake to the model, which can correct it.
-            if (stateless) {
-                return error(e.getMessage());
-            }
-            throw e;
+            // Clients show a result to the model, which can correct the mistake, but throw an error.
+            return error(e.getMessage());
         }
         try {
             return content(tool.action().run(arguments, caller));

@@ -13,6 +13,7 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -86,6 +87,14 @@ class McpServerTest {
         assertThat(result.at("/content/0/text").asText()).contains("needs the argument who");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"{}", "[]", "{\"who\":{}}", "{\"who\":\"x\",\"tone\":\"loud\"}"})
+    void theModelSeesItsWrongArguments(String arguments) throws Exception {
+        JsonNode answer = call("tools/call", "{\"name\":\"greet\",\"arguments\":" + arguments + "}");
+        assertThat(answer.at("/result/isError").asBoolean()).isTrue();
+        assertThat(answer.at("/result/content/0/text").asText()).contains("argument");
+    }
+
     @Test
     void agreesOnARevision() throws Exception {
         String hello =
@@ -129,10 +138,6 @@ class McpServerTest {
                     {"jsonrpc":"2.0","id":1,"method":5}                | -32600
                     {"jsonrpc":"2.0","id":1,"method":"prompts/list"}   | -32601
                     {"jsonrpc":"2.0","id":1,"method":"tools/call"}     | -32602
-                    {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"greet"}} | -32602
-                    {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"greet","arguments":[]}} | -32602
-                    {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"greet","arguments":{"who":{}}}} | -32602
-                    {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"greet","arguments":{"who":"x","tone":"loud"}}} | -32602
                     {"jsonrpc":"2.0","id":1,"method":"resources/read","params":{"uri":"file:///etc/passwd"}} | -32002
                     """)
     void malformedMessagesGetTheirCode(String message, int code) throws Exception {
