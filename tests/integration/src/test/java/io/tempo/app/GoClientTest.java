@@ -43,16 +43,6 @@ final class GoClientTest {
     private static final String HEALTH = "grpc.health.v1.Health/Check";
     private static final byte[] MALFORMED = {10, 100};
 
-    /** Every request is taken for a message with one field, and every answer for a stream. */
-    private static final String PROTO =
-            """
-            syntax = "proto3";
-            package %s;
-            message Request { bytes first = 1; }
-            message Answer {}
-            service %s { rpc %s(Request) returns (stream Answer); }
-            """;
-
     @TempDir private static Path folder;
     @AutoClose private static TempoProcess tempo;
     private static int jaegerPort;
@@ -141,7 +131,17 @@ final class GoClientTest {
             throws Exception {
         Path proto = Files.createTempFile(folder, "service", ".proto");
         Object[] names = method.replaceAll("\\.(\\w+/)", "/$1").split("/", -1);
-        Files.writeString(proto, PROTO.formatted(names));
+        // Every request is taken for a message with one field, and every answer for a stream.
+        Files.writeString(
+                proto,
+                """
+                syntax = "proto3";
+                package %s;
+                message Request { bytes first = 1; }
+                message Answer {}
+                service %s { rpc %s(Request) returns (stream Answer); }
+                """
+                        .formatted(names));
         List<String> command = new ArrayList<>(List.of("grpcurl", "-plaintext", "-d", "@"));
         command.addAll(List.of("-import-path", folder.toString()));
         command.addAll(List.of("-proto", proto.getFileName().toString()));

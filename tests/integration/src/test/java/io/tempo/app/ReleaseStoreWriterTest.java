@@ -27,6 +27,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -196,7 +197,8 @@ overrides:
         Files.writeString(store.folder().resolve("single/tokens.yaml"), "tokens:\n" + entry);
 
         CountDownLatch refused = new CountDownLatch(4);
-        HttpServer prometheus = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        HttpServer prometheus =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         prometheus.createContext(
                 "/",
                 exchange -> {
@@ -309,8 +311,10 @@ overrides:
     private void bucket() throws Exception {
         S3TestServer s3 = S3TestServer.shared();
         String bucket = s3.newBucket();
-        String yaml = "storage: {trace: {backend: s3, s3: %s}}";
-        try (var _ = new Server("bucket", yaml.formatted(S3TestServer.yaml(s3.port(), bucket)))) {
+        String yaml =
+                "storage: {trace: {backend: s3, s3: %s}}"
+                        .formatted(S3TestServer.yaml(s3.port(), bucket));
+        try (var _ = new Server("bucket", yaml)) {
             Files.createDirectories(store.folder().resolve("bucket"));
             Files.writeString(store.folder().resolve("bucket/name"), bucket);
         }
@@ -373,7 +377,7 @@ overrides:
                     "the blocks are merged",
                     () -> {
                         var metas = store.files(deployment + "/store/" + tenant, "/meta.json");
-                        assertThat(metas).singleElement();
+                        assertThat(metas).hasSize(1);
                         assertThat(metas.getFirst()).content().contains("replaces");
                     });
         }

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.xerial.snappy.Snappy;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -88,7 +89,8 @@ final class ReleaseStoresTest {
         unpack(release);
         token = Files.readString(folder.resolve("single/secret"));
         List<String> samples = new CopyOnWriteArrayList<>();
-        HttpServer prometheus = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        HttpServer prometheus =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         prometheus.createContext(
                 "/",
                 exchange -> {
@@ -160,7 +162,12 @@ final class ReleaseStoresTest {
     void aPeerTakesOverTheLogs(String release) throws Exception {
         unpack(release);
         store.replace("@peers/members/.*", ADDRESS, "127.0.0.1:" + FixedPorts.next());
-        String peers = "peers: {enabled: true, log: bucket, heartbeat_timeout: 5s}";
+        // A merge would hide spans that were recovered twice.
+        String peers =
+                """
+                peers: {enabled: true, log: bucket, heartbeat_timeout: 5s}
+                overrides: {defaults: {compaction: {compaction_disabled: true}}}
+                """;
         try (var tempo = new Server("peers", "second", FOLDER + peers)) {
             for (String tenant : List.of("left", "taken", "recent")) {
                 Eventually.passes("all logs are blocks", () -> tempo.has(tenant, 4));
