@@ -14,6 +14,7 @@ import io.tempo.app.status.GrpcHealth;
 import io.tempo.app.status.LimitMetrics;
 import io.tempo.app.status.PartitionPages;
 import io.tempo.app.status.StatusPages;
+import io.tempo.app.status.MetricHelp;
 import io.tempo.app.status.TenantLabelLimit;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.AuthConfig;
@@ -85,6 +86,7 @@ final class Shell implements AutoCloseable {
         int labelledTenants = TenantLabelLimit.forHeap(heap);
         // Filters must be added before the first meter.
         TenantLabelLimit.install(metrics, labelledTenants);
+        metrics.config().meterFilter(new MetricHelp());
         memory = new ProcessMemory(config.target(), config.multitenancyEnabled(), metrics);
         Security security = new Security(config, clock, metrics);
         gate = security.gate();

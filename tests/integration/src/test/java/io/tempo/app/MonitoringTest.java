@@ -154,6 +154,14 @@ final class MonitoringTest {
             // The last requests may not have been scraped yet, and a late scrape hides all series.
             Eventually.passes("the expected alerts fire", () -> checkAlerts(prometheus));
             Eventually.passes("requests and limits are scraped", () -> checkSeries(prometheus));
+            for (TempoProcess process : processes.values()) {
+                try (TempoClient scraper = new TempoClient(process.httpPort(), 0)) {
+                    assertThat(scraper.get("/metrics").body().lines())
+                            .as("metrics that need a line in metric-help.properties")
+                            .filteredOn(line -> line.matches("# HELP \\S+ *"))
+                            .isEmpty();
+                }
+            }
         }
     }
 

@@ -37,12 +37,13 @@ public final class MetricsPage {
         StringBuilder aliases = new StringBuilder();
         ALIASES.forEach(
                 (name, alias) -> {
-                    int from = scraped.indexOf("# TYPE " + name + " ");
+                    int from = scraped.indexOf("# HELP " + name + " ");
                     if (from >= 0) {
-                        int next = scraped.indexOf("\n#", from);
+                        int next = scraped.indexOf("\n# HELP ", from);
                         String family =
                                 scraped.substring(from, next < 0 ? scraped.length() : next + 1);
-                        aliases.append(family.replaceAll("(?md)^(# TYPE )?" + name, "$1" + alias));
+                        aliases.append(
+                                family.replaceAll("(?md)^(# HELP |# TYPE )?" + name, "$1" + alias));
                     }
                 });
         return scraped + aliases;

@@ -1,0 +1,33 @@
+package io.tempo.app.status;
+
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.config.MeterFilter;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Properties;
+
+/** Gives meters without a description their line of {@code metric-help.properties}. Thread-safe. */
+public final class MetricHelp implements MeterFilter {
+
+    private final Properties texts = new Properties();
+
+    public MetricHelp() {
+        try (InputStream in = MetricHelp.class.getResourceAsStream("metric-help.properties")) {
+            texts.load(in);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public Meter.Id map(Meter.Id id) {
+        String text = id.getDescription() == null ? texts.getProperty(id.getName()) : null;
+        return text == null
+                ? id
+                : new Meter.Id(
+                        id.getName(), Tags.of(id.getTags()), id.getBaseUnit(), text, id.getType());
+    }
+}
