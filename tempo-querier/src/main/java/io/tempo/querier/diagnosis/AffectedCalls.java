@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.Operations;
 import io.tempo.querier.frontend.SampleExtent;
 
 import java.util.Arrays;
@@ -33,7 +34,9 @@ final class AffectedCalls {
         this.source = source;
         this.difference = difference;
         this.example = example;
-        this.all = Masks.operation(difference.operation().service(), difference.operation().name());
+        this.all =
+                Operations.condition(
+                        difference.operation().service(), difference.operation().name());
         // Halfway between the usual and the slow calls.
         double limitMillis =
                 example.totalMillis() / example.count()

@@ -7,8 +7,8 @@ import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.SetMultimap;
 
-import io.tempo.core.cause.Peers;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.names.Dependencies;
 import io.tempo.core.tempopb.TraceCall;
 
 import java.util.ArrayDeque;
@@ -26,8 +26,8 @@ final class CallTree {
 
     private final Map<Operation, CallNode> roots = new LinkedHashMap<>();
     private final SetMultimap<Call, String> callees = HashMultimap.create();
-    private final Map<String, String> maskedNames = new HashMap<>();
     private final Map<String, String> maskedPeers = new HashMap<>();
+    private final RewrittenQueries rewritten;
     private final List<CallNode> nodes;
     private final double currentRequests;
 
@@ -43,6 +43,7 @@ final class CallTree {
                 }
             }
         }
+        rewritten = new RewrittenQueries(current.traces(), baseline.traces());
         add(BASELINE, baseline);
         add(CURRENT, current);
         nodes = depthFirst();
@@ -68,7 +69,7 @@ final class CallTree {
     private void add(CallNode.Side side, WeightedTrace request, boolean isRepresentative) {
         List<CallNode> added = new ArrayList<>();
         for (TraceCall call : request.trace().details().calls()) {
-            Operation operation = operationOf(call);
+            Operation operation = operationOf(rewritten.asNow(call));
             CallNode node =
                     call.getParent() == 0
                             ? roots.computeIfAbsent(operation, _ -> new CallNode(operation, null))
@@ -79,15 +80,14 @@ final class CallTree {
     }
 
     private Call callOf(TraceCall call) {
-        String name = maskedNames.computeIfAbsent(call.getName(), Masks::ofName);
-        return new Call(call.getServiceName(), name, call.getPeer());
+        return new Call(call.getServiceName(), call.getName(), call.getPeer());
     }
 
     private Call atAnyAddress(Call call) {
         return new Call(
                 call.service(),
                 call.name(),
-                maskedPeers.computeIfAbsent(call.peer(), Peers::masked));
+                maskedPeers.computeIfAbsent(call.peer(), Dependencies::atAnyAddress));
     }
 
     /** A call that no span answers is the same operation as the answered calls of that host. */

@@ -10,6 +10,7 @@ import static java.util.stream.Collectors.toList;
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.names.Operations;
 import io.tempo.core.search.TraceMatch;
 
 import java.util.ArrayList;
@@ -164,7 +165,7 @@ public final class Changes {
                                 .findFirst()
                                 .orElse(0)),
                 rows.ids(first.nodes()),
-                "{ " + Masks.operation(operation.service(), operation.name()) + " }",
+                "{ " + Operations.condition(operation.service(), operation.name()) + " }",
                 first.example().map(Visit::example).orElse(null),
                 Visit.typical(node.visits(BASELINE)).map(Visit::example).orElse(null),
                 shared,

@@ -3,10 +3,13 @@ package io.tempo.querier.diagnosis;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.summingDouble;
 
+import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.names.Masks;
+import io.tempo.core.names.Operations;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCause;
 
@@ -97,7 +100,7 @@ final class ErrorGroup {
     }
 
     boolean isIn(TraceMatch trace) {
-        return ErrorKey.errorsOf(trace).stream().map(ErrorKey::of).anyMatch(members::contains);
+        return trace.details().errors().stream().map(ErrorKey::of).anyMatch(members::contains);
     }
 
     long requests() {
@@ -116,7 +119,7 @@ final class ErrorGroup {
     String filter() {
         TraceCause error = occurrences().iterator().next().error();
         List<String> conditions =
-                new ArrayList<>(List.of(Masks.operation(key.service(), key.operation())));
+                new ArrayList<>(List.of(Operations.condition(key.service(), key.operation())));
         if (!error.getFilter().matches("(?s)(status|span:outcome) .*")) {
             conditions.addFirst("status = error");
         }

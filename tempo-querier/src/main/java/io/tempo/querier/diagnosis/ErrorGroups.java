@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
@@ -121,7 +122,7 @@ public final class ErrorGroups {
     }
 
     private static Stream<ErrorGroup.Occurrence> errorsOf(WeightedTrace request) {
-        return ErrorKey.errorsOf(request.trace()).stream()
+        return request.trace().details().errors().stream()
                 .map(error -> new ErrorGroup.Occurrence(request, error));
     }
 

@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
@@ -7,14 +8,19 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.columns.SpanParents;
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
+import io.tempo.querier.job.TraceColumns;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -23,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The operations from the root to a span, and the attributes that they have, as some example traces
@@ -46,7 +53,7 @@ final class ExamplePaths {
 
     /** Adds the operation of an error, for which there may be no example. */
     void add(ErrorKey error) {
-        operations.add(Masks.operation(error.service(), error.operation()));
+        operations.add(Operations.condition(error.service(), error.operation()));
     }
 
     /** Adds the path to a span, whose id is in hexadecimal digits. */
@@ -73,12 +80,25 @@ final class ExamplePaths {
                         .map(Span::getSpanId)
                         .toList()
                         .lastIndexOf(ByteString.copyFrom(HexFormat.of().parseHex(spanId)));
+        TraceTable table = new SpanTable(TraceColumns.of(trace));
+        Services services = new Services(table);
+        Operations names = new Operations(table);
         for (; span >= 0; span = tree.presentParent(span)) {
-            String service = KeyValues.text(resources.get(span), TraceTable.SERVICE_NAME);
-            operations.add(Masks.operation(service, Masks.ofName(spans.get(span).getName())));
+            int row = rowOf(table, spans.get(span));
+            operations.add(Operations.condition(services.of(row), names.of(row)));
             addFields(Scope.SPAN, spans.get(span).getAttributesList());
             addFields(Scope.RESOURCE, resources.get(span));
         }
+    }
+
+    private static int rowOf(TraceTable table, Span span) {
+        long id = Longs.fromByteArray(Arrays.copyOf(span.getSpanId().toByteArray(), Long.BYTES));
+        long[] ids = table.numbers(TraceTable.NumberField.SPAN_ID);
+        long[] kinds = table.numbers(TraceTable.NumberField.SPAN_KIND);
+        return IntStream.range(0, table.spanCount())
+                .filter(row -> ids[row] == id && kinds[row] == span.getKindValue())
+                .findFirst()
+                .orElse(0);
     }
 
     private void addFields(Scope scope, List<KeyValue> attributes) {

@@ -5,6 +5,7 @@ import com.google.common.base.Ascii;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.names.Masks;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.search.SpanMatch;
 import io.tempo.core.search.SpanSetMatch;

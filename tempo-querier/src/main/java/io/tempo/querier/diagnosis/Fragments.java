@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis;
 
+import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.search.TraceMatch;
 
 import java.time.Duration;

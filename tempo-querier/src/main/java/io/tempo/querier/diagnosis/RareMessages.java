@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.Masks;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.metrics.Series;

@@ -39,7 +39,7 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
     private static final String OUTCOME = "span:outcome";
 
     /** The fields that tell the stratum of an error. */
-    static final String ERROR_FIELDS = "resource.service.name, name, " + OUTCOME;
+    static final String ERROR_FIELDS = "span:service, span:operation, " + OUTCOME;
 
     /** The stored spans with errors. A selection that cannot be counted stands for all traces. */
     static SpanCounts ofErrors(TraceSource source, Selection selection, long stepSeconds)
@@ -59,7 +59,7 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
                 source,
                 selection,
                 condition,
-                " by (resource.service.name, name)" + WEIGHTED,
+                " by (span:service, span:operation)" + WEIGHTED,
                 selection.seconds());
     }
 
@@ -130,8 +130,8 @@ record SpanCounts(Map<Stratum, double[]> steps, List<String> warnings) {
                         ? Stratum.Spans.REFUSED
                         : Stratum.Spans.FAILED;
         return new Stratum(
-                KeyValues.text(labels, "resource.service.name"),
-                Masks.ofName(KeyValues.text(labels, "name")),
+                KeyValues.text(labels, "span:service"),
+                KeyValues.text(labels, "span:operation"),
                 outcome.isEmpty() ? Stratum.Spans.ALL : errors);
     }
 

@@ -4,6 +4,7 @@ import com.google.common.collect.LinkedHashMultiset;
 import com.google.common.collect.Multiset;
 
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.Operations;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCall;
 
@@ -44,8 +45,7 @@ record Stratum(String service, String name, Spans spans) {
     static Multiset<Stratum> in(TraceMatch trace) {
         Multiset<Stratum> spans = LinkedHashMultiset.create();
         for (TraceCall call : trace.details().calls()) {
-            Stratum all =
-                    new Stratum(call.getServiceName(), Masks.ofName(call.getName()), Spans.ALL);
+            Stratum all = new Stratum(call.getServiceName(), call.getName(), Spans.ALL);
             spans.add(all, call.getCount());
             spans.add(all.with(Spans.REFUSED), call.getRefused());
             spans.add(all.with(Spans.FAILED), call.getFailed() - call.getRefused());
@@ -63,7 +63,7 @@ record Stratum(String service, String name, Spans spans) {
                 strata.stream()
                         .map(
                                 one ->
-                                        Masks.operation(one.service, one.name)
+                                        Operations.condition(one.service, one.name)
                                                 + (one.spans == Spans.ALL
                                                         ? ""
                                                         : " && " + one.spans.condition))

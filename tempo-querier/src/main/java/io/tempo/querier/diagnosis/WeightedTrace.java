@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.Outcome;
+import io.tempo.core.names.Operations;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceRequest;
 
@@ -31,7 +32,7 @@ record WeightedTrace(TraceMatch trace, double weight) {
     /** The TraceQL condition for the span that has the {@link #name}. */
     String nameCondition() {
         Operation name = name();
-        return Masks.operation(name.service(), name.name())
+        return Operations.condition(name.service(), name.name())
                 + (name.equals(root()) ? " && (" + TOP_SPAN + ")" : "");
     }
 
@@ -55,20 +56,11 @@ record WeightedTrace(TraceMatch trace, double weight) {
         return request.getOperation().isEmpty()
                 ? root()
                 : new Operation(
-                        request.getOperationServiceName(),
-                        Masks.ofName(request.getOperation()),
-                        "",
-                        false);
+                        request.getOperationServiceName(), request.getOperation(), "", false);
     }
 
     /** The operation of the root; if that is missing, of the top span. */
     Operation root() {
-        TraceRequest top = trace.details().request();
-        boolean hasRoot = !trace.rootName().isEmpty() || !trace.rootService().isEmpty();
-        return new Operation(
-                hasRoot ? trace.rootService() : top.getServiceName(),
-                Masks.ofName(hasRoot ? trace.rootName() : top.getName()),
-                "",
-                false);
+        return new Operation(trace.topService(), trace.topOperation(), "", false);
     }
 }

@@ -4,8 +4,8 @@ import io.tempo.core.traceql.Static;
 
 /** The fields by which the map groups spans, in answers and in conditions. */
 final class Labels {
-    static final String SERVICE = "resource.service.name";
-    static final String CALLER = "parent." + SERVICE;
+    static final String SERVICE = "span:service";
+    static final String CALLER = "span:parentService";
     static final String TARGET = "span:callTarget";
     static final String OUTCOME = "span:callOutcome";
 

@@ -85,7 +85,7 @@ final class LinkEdges {
                         Math.max(1, recent.startSeconds() - RECENT_SECONDS),
                         recent.endSeconds());
         return attributes(source, spans)
-                .map(span -> KeyValues.text(span, "service.name"))
+                .map(span -> KeyValues.text(span, SERVICE))
                 .distinct()
                 .toList();
     }

@@ -315,7 +315,7 @@ class ChangesTest {
         for (long second : List.of(BEFORE, NOW)) {
             source.add(second, 8000, server("web", 5));
             for (int route = 0; route < routes; route++) {
-                Call rare = server("web", 5).named("route " + route);
+                Call rare = server("web", 5).named("route-" + route);
                 source.add(second, 250, rare)
                         .add(second, second == NOW ? 25 : 0, rare.failing("busy"));
             }
@@ -330,7 +330,7 @@ class ChangesTest {
             source.add(second, 8000, server("web", 5));
             int factor = second == NOW ? 6 : 1;
             for (int route = 0; route < 16; route++) {
-                Call rare = server("web", 5).named("route " + route);
+                Call rare = server("web", 5).named("route-" + route);
                 source.add(second, 40 * factor, rare).add(second, 6 * factor, rare.failing("busy"));
             }
         }
@@ -344,7 +344,7 @@ class ChangesTest {
             source.add(second, 8000, server("web", 5));
             int factor = second == NOW ? 10 : 1;
             for (int route = 0; route < 16; route++) {
-                Call grown = server("web", 5).named("route " + route);
+                Call grown = server("web", 5).named("route-" + route);
                 source.add(second, 24 * factor, grown)
                         .add(second, 6 * factor, grown.failing("busy"));
             }
@@ -358,7 +358,7 @@ class ChangesTest {
         for (long second : List.of(BEFORE, NOW)) {
             source.add(second, 10_000, server("web", 5));
             for (int route = 0; route < 12; route++) {
-                Call rare = server("web", 5).named("route " + route);
+                Call rare = server("web", 5).named("route-" + route);
                 source.add(second, 10, rare).add(second, 8, rare.failing("busy"));
             }
         }

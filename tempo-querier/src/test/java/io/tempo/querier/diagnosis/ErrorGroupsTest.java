@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.tempo.core.cause.ErrorKey;
 import io.tempo.querier.diagnosis.ErrorReport.Group;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 

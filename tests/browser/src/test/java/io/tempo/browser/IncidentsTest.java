@@ -106,13 +106,15 @@ class IncidentsTest {
         browser.click(".groups thead button", "Change");
         browser.see(".groups tbody tr:first-child", "cart");
         browser.click(".groups tbody tr:first-child .worse", "→");
-        browser.see(FIRST_FINDING, "cart SELECT prices to cart-db: 1 →");
+        browser.see(
+                FIRST_FINDING, "FROM prices WHERE product_id = ? to postgresql cart-db/cart: 1 →");
         browser.see(FIRST_CARD + " caption b", "service.version");
         browser.see(FIRST_CARD + " tbody tr:first-child", "2.5.0");
 
         browser.click(".views a", "Two versions");
         browser.see(".selection option:checked", "2.4.4");
-        browser.see(FIRST_FINDING, "cart SELECT prices to cart-db: 1 →");
+        browser.see(
+                FIRST_FINDING, "FROM prices WHERE product_id = ? to postgresql cart-db/cart: 1 →");
         browser.click(FIRST_FINDING + " a", "Example");
         browser.see(".repeats", "SELECT prices");
     }

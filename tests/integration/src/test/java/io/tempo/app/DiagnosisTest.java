@@ -97,9 +97,9 @@ class DiagnosisTest {
                 .extracting(Object::toString)
                 .containsExactly(
                         "(\"bank.example\", false)",
-                        "(\"orders-db\", false)",
+                        "(\"postgresql orders-db/orders\", false)",
                         "(\"coupons.example\", true)",
-                        "(\"redis\", true)");
+                        "(\"redis 0\", true)");
         assertThat(report.at("/groups/2/message").asText())
                 .isEqualTo("HTTP 404 from coupons.example");
         assertThat(report.path("failedRequests").asInt())
@@ -154,7 +154,9 @@ class DiagnosisTest {
                         .path("findings");
         assertThat(findings.findValuesAsText("service")).containsOnly("cart");
         assertThat(findings.at("/0/text").asText())
-                .matches("cart SELECT prices to cart-db: 1 → 2\\d calls, \\+1\\d\\d ms");
+                .matches(
+                        "cart SELECT cents FROM prices .* to postgresql cart-db/cart: 1 → 2\\d"
+                            + " calls, \\+1\\d\\d ms");
         assertThat(findings.at("/0/caller").asText()).isEqualTo("storefront");
     }
 
@@ -163,7 +165,8 @@ class DiagnosisTest {
         JsonNode report =
                 changes("{ rootName = `GET /products/{id}` && trace:duration > 300ms }", "{ }");
         assertThat(report.path("findings")).hasSize(1);
-        assertThat(report.at("/findings/0/operation").asText()).isEqualTo("SELECT stock_movements");
+        assertThat(report.at("/findings/0/operation").asText())
+                .isEqualTo("SELECT sum(amount) FROM stock_movements WHERE product_id = ?");
         assertThat(report.at("/attributes/0/values/0/value").asText()).isEqualTo("/products/7");
         assertThat(report.at("/findings/0/before").asDouble()).isBetween(6.0, 8.0);
         assertThat(report.at("/baseline/sample/sampled").asBoolean()).isTrue();

@@ -64,6 +64,7 @@ public final class Conventions {
                     "peer.service");
     public static final List<String> IP_ADDRESS =
             List.of("network.peer.address", "net.peer.ip", "peer.ipv4");
+    public static final List<String> IP_PORT = List.of("network.peer.port");
     public static final List<String> PORT = List.of("server.port", "net.peer.port", "peer.port");
     public static final List<String> URL = List.of("url.full", "http.url");
 
@@ -72,6 +73,7 @@ public final class Conventions {
             Pattern.compile("\\w+://(?:[^/?#]*@)?([^/?#]*)([^?#]*)");
 
     public static final List<String> PATH = List.of("url.path", "http.path", "http.target");
+    public static final List<String> ROUTE = List.of("http.route");
     public static final List<String> STATEMENT =
             List.of("db.query.text", "db.statement", "sql.query", "jdbc.query[0]");
 

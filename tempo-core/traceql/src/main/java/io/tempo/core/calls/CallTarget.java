@@ -5,7 +5,7 @@ import java.util.Locale;
 /**
  * What a call goes to, as its caller names it: a value of TraceQL's {@code span:callTarget}.
  *
- * @param name a host with its port, or a database system with its database; "" if not known
+ * @param name of the {@linkplain io.tempo.core.names.Dependencies dependency}; "" if not known
  * @param rpcService the interface of a remote procedure call; "" for other calls
  */
 public record CallTarget(Kind kind, String name, String rpcService) {
@@ -32,7 +32,7 @@ public record CallTarget(Kind kind, String name, String rpcService) {
                 names.length > 1 ? names[1] : "");
     }
 
-    /** Such as {@code database:postgresql orders} or {@code service:stock:8080#shop.Stock}. */
+    /** Such as {@code database:postgresql db-1/orders} or {@code service:stock:8080#shop.Stock}. */
     public String text() {
         return kind.word()
                 + ':'

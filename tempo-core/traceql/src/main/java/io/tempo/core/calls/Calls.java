@@ -2,16 +2,16 @@ package io.tempo.core.calls;
 
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
-import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.model.ValueType;
+import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.NameList;
+import io.tempo.core.names.Services;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.List;
@@ -34,25 +34,17 @@ public final class Calls {
 
     /** The columns that are usually read, beside those that tell each span's parent. */
     public static final List<TableColumn> COLUMNS =
-            Stream.<TableColumn>concat(
-                            Stream.of(
-                                    NumberField.SPAN_KIND,
-                                    StringField.SPAN_OUTCOME,
-                                    new TableColumn.Attribute(
-                                            AttributeScope.RESOURCE,
-                                            TraceTable.SERVICE_NAME,
-                                            true)),
-                            Stream.of(
-                                            Conventions.DATABASE_SYSTEM,
-                                            Conventions.DATABASE_NAME,
-                                            Conventions.HOST,
-                                            Conventions.PORT,
-                                            Conventions.RPC_SERVICE)
-                                    .flatMap(List::stream)
+            Stream.of(
+                            List.of(NumberField.SPAN_KIND, StringField.SPAN_OUTCOME),
+                            Services.COLUMNS,
+                            Dependencies.COLUMNS,
+                            Conventions.RPC_SERVICE.stream()
                                     .map(
                                             key ->
                                                     new TableColumn.Attribute(
-                                                            AttributeScope.SPAN, key, true)))
+                                                            AttributeScope.SPAN, key, true))
+                                    .toList())
+                    .<TableColumn>flatMap(List::stream)
                     .toList();
 
     private static final byte CALL_BELOW = 1;
@@ -107,22 +99,10 @@ public final class Calls {
 
     private static boolean[] entriesOf(TraceTable table, int[] parents) {
         boolean[] entries = new boolean[parents.length];
-        AttributeColumn services =
-                table.attribute(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
-        if (services == null) {
-            return entries;
-        }
-        Texts names = new Texts(services.strings());
-        int[] resources = table.spanResource();
+        Services services = new Services(table);
         for (int span = 0; span < parents.length; span++) {
-            int own = resources[span];
-            int above = parents[span] < 0 ? own : resources[parents[span]];
-            entries[span] =
-                    own != above
-                            && services.types()[own] == ValueType.STRING
-                            && services.types()[above] == ValueType.STRING
-                            && !names.get((int) services.values()[own])
-                                    .equals(names.get((int) services.values()[above]));
+            int own = services.idOf(span);
+            entries[span] = parents[span] >= 0 && services.idOf(parents[span]) != own;
         }
         return entries;
     }
@@ -148,17 +128,17 @@ public final class Calls {
     private int target(int span, TargetReader reader) {
         if (mayCall(span) && (below[span] & (hasError(span) ? ERROR_BELOW : CALL_BELOW)) == 0) {
             int target = reader.idOf(span, false);
-            if (target != TargetReader.UNKNOWN || (hasError(span) && !entersService[span])) {
+            if (target != reader.unknown || (hasError(span) && !entersService[span])) {
                 return target;
             }
         }
         if (!entersService[span]) {
-            return TargetReader.NONE;
+            return NameList.NONE;
         }
         // A producer names its broker, which is no address of the consumer.
         return is(parents[span], SpanKind.CLIENT)
                 ? reader.idOf(parents[span], true)
-                : TargetReader.SOME_SERVICE;
+                : reader.someService;
     }
 
     private boolean mayCall(int span) {

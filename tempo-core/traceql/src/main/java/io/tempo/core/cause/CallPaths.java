@@ -65,7 +65,7 @@ final class CallPaths {
                         tree,
                         span,
                         calls.computeIfAbsent(
-                                List.of(texts.service(span), texts.name(span)),
+                                List.of(texts.service(span), texts.operation(span)),
                                 key ->
                                         TraceCall.newBuilder()
                                                 .setServiceName(key.getFirst())
@@ -96,7 +96,7 @@ final class CallPaths {
                 new Path(
                         parent,
                         texts.service(span),
-                        texts.name(span),
+                        texts.operation(span),
                         tree.isOutgoing(span) ? texts.peer(span) : "",
                         callee(span));
         if (!numbers.containsKey(path)) {

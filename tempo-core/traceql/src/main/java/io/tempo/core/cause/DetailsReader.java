@@ -5,6 +5,8 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.tempopb.TraceRequest;
 
@@ -13,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /** Computes the {@link TraceDetails} of traces of one table. Not thread-safe. */
@@ -27,8 +30,8 @@ public final class DetailsReader {
                     StringField.SPAN_TRACE_STATE,
                     new TableColumn.AttributeKeys(AttributeScope.SPAN),
                     new TableColumn.AttributeKeys(AttributeScope.EVENT),
-                    new TableColumn.Attribute(
-                            AttributeScope.RESOURCE, TraceTable.SERVICE_NAME, true));
+                    Services.COLUMNS.getFirst(),
+                    Services.COLUMNS.getLast());
 
     private static final int MAX_ERRORS_SHOWN = 10;
     private static final int MAX_ERRORS_GROUPED = 50;
@@ -36,6 +39,9 @@ public final class DetailsReader {
     private final TraceTable table;
     private final DetailsHint hint;
     private final SpanTexts texts;
+
+    /** Clients get the short names of services, which depend on the trace that is being read. */
+    private UnaryOperator<String> shown = UnaryOperator.identity();
 
     public DetailsReader(TraceTable table, DetailsHint hint) {
         this.table = table;
@@ -59,6 +65,11 @@ public final class DetailsReader {
             return TraceDetails.NONE;
         }
         Cause cause = new Cause(tree, texts);
+        shown =
+                hint == DetailsHint.CAUSE
+                        ? Services.shortener(
+                                Arrays.stream(tree.spans()).mapToObj(texts::service).toList())
+                        : UnaryOperator.identity();
         Map<TraceCause, TraceCause> others = new LinkedHashMap<>();
         int max =
                 switch (hint) {
@@ -89,6 +100,22 @@ public final class DetailsReader {
                     case ERRORS -> CallPaths.failedOperations(tree, texts);
                     case CAUSE, SAMPLING -> List.of();
                 });
+    }
+
+    /**
+     * The spans of a trace in which errors began, by their rows in the table, each with its key.
+     * The reader must be one for {@link DetailsHint#ERRORS}.
+     */
+    public Map<Integer, ErrorKey> errorKeys(int trace) {
+        SpanTree tree = new SpanTree(table, trace);
+        Cause cause = new Cause(tree, texts);
+        Map<Integer, ErrorKey> keys = new LinkedHashMap<>();
+        cause.origins().forEach(span -> keys.put(span, ErrorKey.of(describe(tree, cause, span))));
+        return keys;
+    }
+
+    private String service(int span) {
+        return shown.apply(texts.service(span));
     }
 
     private static void add(TraceCause error, Map<TraceCause, TraceCause> errors, int max) {
@@ -122,13 +149,21 @@ public final class DetailsReader {
                     .limit(MAX_ERRORS_SHOWN)
                     .forEach(call -> error.addChain(call.toProto(true).clearFilter()));
         } else if (hint == DetailsHint.CAUSE && span == cause.span()) {
-            error.addAllChain(ErrorChain.of(tree, texts, span));
+            ErrorChain.of(tree, texts, span)
+                    .forEach(
+                            link ->
+                                    error.addChain(
+                                            link.toBuilder()
+                                                    .setServiceName(
+                                                            shown.apply(link.getServiceName()))));
         }
         int awaited = cause.awaitedBy(span);
         if (awaited != SpanTree.NONE) {
-            error.setWaitingFor((texts.service(awaited) + " " + texts.name(awaited)).strip());
+            error.setWaitingFor(
+                    (Services.nameIn(texts.service(awaited)) + " " + texts.operation(awaited))
+                            .strip());
         }
-        return error.setUncertain(cause.isUncertain(span)).build();
+        return error.setServiceName(service(span)).setUncertain(cause.isUncertain(span)).build();
     }
 
     private TraceDetails sampling(int trace) {
@@ -144,18 +179,25 @@ public final class DetailsReader {
                 Outcome.NO_ERRORS, request, Optional.empty(), List.of(), 0, 0, List.of());
     }
 
+    private static String unless(String sent, String name) {
+        return name.equals(sent) ? "" : name;
+    }
+
     private TraceRequest request(SpanTree tree) {
         int top = tree.roots()[0];
         TraceRequest.Builder request = TraceRequest.newBuilder();
         if (!tree.hasRoot()) {
-            request.setServiceName(texts.service(top)).setName(texts.name(top));
+            request.setServiceName(service(top)).setName(texts.operation(top));
+        } else {
+            request.setRootService(unless(Services.nameIn(texts.service(top)), service(top)))
+                    .setRootOperation(unless(texts.name(top), texts.operation(top)));
         }
-        if (hint == DetailsHint.CAUSE && RequestName.saysNothing(texts.name(top))) {
+        if (hint == DetailsHint.CAUSE && Operations.isOnlyMethod(texts.operation(top))) {
             request.setPath(SpanError.cut(texts.path(top)));
         }
         int named = RequestName.spanBelowRoot(tree, texts);
         if (named != SpanTree.NONE) {
-            request.setOperation(texts.name(named)).setOperationServiceName(texts.service(named));
+            request.setOperation(texts.operation(named)).setOperationServiceName(service(named));
         }
         request.setIncomplete(hint != DetailsHint.CAUSE && !tree.isComplete());
         // Thresholds belong to spans, and a trace shows an error if any failed span was kept.

@@ -5,6 +5,8 @@ import com.google.common.base.Ascii;
 import io.tempo.core.cause.SpanTexts.Value;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.Masks;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 
@@ -213,7 +215,7 @@ final class SpanError {
                 TraceCause.newBuilder()
                         .setSpanID(HexFormat.of().toHexDigits(tree.id(span)))
                         .setServiceName(texts.service(span))
-                        .setName(texts.name(span))
+                        .setName(texts.operation(span))
                         .setExceptionType(cut(type.text()))
                         .setMessage(cut(hasText() ? message.text() : codeText(peer)))
                         .setPeer(cut(peer))
@@ -238,7 +240,10 @@ final class SpanError {
                 .map(Value::condition)
                 .forEach(conditions::add);
         if (host.isPresent()) {
-            conditions.add(Peers.condition(host));
+            conditions.add(
+                    host.isNumber()
+                            ? host.condition()
+                            : Dependencies.hostCondition(host.field(), host.text()));
         }
         return String.join(" && ", conditions);
     }
@@ -254,10 +259,6 @@ final class SpanError {
     }
 
     static String cut(String text) {
-        if (text.length() <= MAX_MESSAGE_LENGTH) {
-            return text;
-        }
-        int end = MAX_MESSAGE_LENGTH - 1;
-        return text.substring(0, Character.isLowSurrogate(text.charAt(end)) ? end - 1 : end) + "…";
+        return Masks.cut(text, MAX_MESSAGE_LENGTH);
     }
 }

@@ -10,6 +10,10 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.TraceState;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.NameList;
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
@@ -39,6 +43,9 @@ final class SpanTexts {
                             Conventions.ERROR_MESSAGE,
                             Conventions.HOST,
                             Conventions.PORT,
+                            Conventions.DATABASE_SYSTEM,
+                            Conventions.DATABASE_NAME,
+                            Conventions.ROUTE,
                             Conventions.URL,
                             Conventions.PATH,
                             Conventions.STATEMENT,
@@ -56,7 +63,9 @@ final class SpanTexts {
 
     private final TraceTable table;
     private Texts names;
-    private Texts services;
+    private Services services;
+    private Operations operations;
+    private Dependencies dependencies;
     private boolean hasReadAhead;
     private List<String> reasonKeys;
 
@@ -108,6 +117,7 @@ final class SpanTexts {
         table.readAhead(columns);
     }
 
+    /** As it was sent. */
     String name(int span) {
         StringColumn column = table.strings(StringField.SPAN_NAME);
         if (names == null) {
@@ -116,16 +126,19 @@ final class SpanTexts {
         return names.get(column.ids()[span]);
     }
 
+    String operation(int span) {
+        if (operations == null) {
+            operations = new Operations(table);
+        }
+        return operations.of(span);
+    }
+
+    /** The full name. */
     String service(int span) {
-        AttributeColumn column = table.attribute(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
-        int resource = table.spanResource()[span];
-        if (column == null || column.types()[resource] != ValueType.STRING) {
-            return "";
-        }
         if (services == null) {
-            services = new Texts(column.strings());
+            services = new Services(table);
         }
-        return services.get((int) column.values()[resource]);
+        return services.of(span);
     }
 
     Value statusMessage(int span) {
@@ -189,17 +202,12 @@ final class SpanTexts {
         return ofSpan(span, Conventions.HOST);
     }
 
-    /** The host that a span calls, with its port if the span names one; "" if it is not known. */
+    /** The dependency that a span calls; "" if it is not known. */
     String peer(int span) {
-        Value host = host(span);
-        if (!host.isPresent()) {
-            String authority = urlPart(span, 1);
-            return authority.isEmpty() ? ofSpan(span, Conventions.IP_ADDRESS).text() : authority;
+        if (dependencies == null) {
+            dependencies = new Dependencies(table, new NameList());
         }
-        Value port = ofSpan(span, Conventions.PORT);
-        return port.isPresent() && !host.text().endsWith(":" + port.text())
-                ? host.text() + ":" + port.text()
-                : host.text();
+        return dependencies.of(span);
     }
 
     /** The path of an HTTP call, without its query; "" if it is not known. */

@@ -8,6 +8,7 @@ import io.tempo.core.tempopb.TraceSearchMetadata;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What {@link DetailsHint} adds to a trace.
@@ -62,6 +63,11 @@ public record TraceDetails(
                 trace.getOtherErrorCount(),
                 trace.getRootStatusCode(),
                 trace.getCallsList());
+    }
+
+    /** The errors of the trace, its cause first. */
+    public List<TraceCause> errors() {
+        return Stream.concat(cause.stream(), otherErrors.stream()).toList();
     }
 
     /** How many requests the trace stands for, if others were dropped by sampling; else 1. */

@@ -36,6 +36,21 @@ public record TraceMatch(
     /** Stands for the root service of a trace whose root span has not arrived. */
     public static final String ROOT_NOT_RECEIVED = "<root span not yet received>";
 
+    /** The service of the root, or else of the top span, as {@link #details} name services. */
+    public String topService() {
+        return firstOf(
+                details.request().getRootService(), rootService, details.request().getServiceName());
+    }
+
+    /** Likewise its operation. */
+    public String topOperation() {
+        return firstOf(details.request().getRootOperation(), rootName, details.request().getName());
+    }
+
+    private static String firstOf(String first, String second, String third) {
+        return !first.isEmpty() ? first : !second.isEmpty() ? second : third;
+    }
+
     /**
      * Joins two parts of one trace: the first known root, the earliest start, the longest duration,
      * the larger counts; of span sets grouped by the same values the one with more matches.

@@ -305,7 +305,7 @@ final class FieldParser {
         String scopeWord = scope.text().substring(0, scope.text().length() - 1);
         Token word = cursor.peek();
         Optional<Intrinsic> intrinsic =
-                word.type() == Token.Type.WORD
+                word.type() == Token.Type.WORD || word.type() == Token.Type.IDENTIFIER
                         ? Intrinsics.scoped(scopeWord, word.text())
                         : Optional.empty();
         if (intrinsic.isEmpty()) {

@@ -14,6 +14,12 @@ public enum Intrinsic {
     SPAN_CHILD_COUNT("span:childCount", StaticType.INT, Level.SPAN),
     /** Not in Tempo. A word of {@link io.tempo.core.model.SpanOutcome}. */
     SPAN_OUTCOME("span:outcome", StaticType.STRING, Level.SPAN),
+    /** Not in Tempo. The name without what differs from request to request. */
+    OPERATION("span:operation", StaticType.STRING, Level.SPAN),
+    /** Not in Tempo. The service's name, after its namespace if it has one. */
+    SERVICE("span:service", StaticType.STRING, Level.SPAN),
+    /** Not in Tempo. The {@link #SERVICE} of the span's parent; "" if it has none. */
+    PARENT_SERVICE("span:parentService", StaticType.STRING, Level.SPAN),
     /** Not in Tempo. What the call that a span stands for goes to; "" for other spans. */
     CALL_TARGET("span:callTarget", StaticType.STRING, Level.SPAN),
     /** Not in Tempo. As {@link #SPAN_OUTCOME}, for both ends of that call. */

@@ -76,6 +76,9 @@ public final class TraceFilterQuery {
         return switch (intrinsic) {
             case TRACE_DURATION,
                     TRACE_OUTCOME,
+                    OPERATION,
+                    SERVICE,
+                    PARENT_SERVICE,
                     CALL_TARGET,
                     CALL_OUTCOME,
                     ROOT_NAME,

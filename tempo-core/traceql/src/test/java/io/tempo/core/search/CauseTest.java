@@ -191,7 +191,7 @@ class CauseTest {
                                     .setKind(SpanKind.SPAN_KIND_SERVER),
                             span(3, 2, skew + 2, skew + 9),
                             failed(4, 2, skew + 10, skew + 102, "context canceled"));
-            assertThat(details.cause().orElseThrow().getWaitingFor()).isEqualTo("shop span 4");
+            assertThat(details.cause().orElseThrow().getWaitingFor()).isEqualTo("shop span-4");
             assertThat(details.otherErrors()).isEmpty();
         }
     }
@@ -251,9 +251,9 @@ class CauseTest {
                         TraceCall::getSelfNanos,
                         TraceCall::getFailed)
                 .containsExactly(
-                        tuple(0, "span 1", 1, 50L, 0),
+                        tuple(0, "span-1", 1, 50L, 0),
                         tuple(1, "GET", 2, 50L, 1),
-                        tuple(1, "span 4", 1, 30L, 0));
+                        tuple(1, "span-4", 1, 30L, 0));
     }
 
     @Test
@@ -375,7 +375,7 @@ class CauseTest {
                         failed(1, 0, 0, 100, ""),
                         failed(2, 1, 10, 50, "corrupt"),
                         failed(3, 1, 10, 60, "rpc error: corrupt"));
-        assertThat(details.cause().orElseThrow().getName()).isEqualTo("span 2");
+        assertThat(details.cause().orElseThrow().getName()).isEqualTo("span-2");
         assertThat(details.otherErrors()).isEmpty();
     }
 
@@ -389,7 +389,7 @@ class CauseTest {
                                 .cause()
                                 .orElseThrow())
                 .extracting(TraceCause::getMessage, TraceCause::getWaitingFor)
-                .containsExactly("deadline exceeded", "shop span 2");
+                .containsExactly("deadline exceeded", "shop span-2");
     }
 
     @Test
@@ -405,7 +405,7 @@ class CauseTest {
 
     @Test
     void aSpanThatIsItsOwnParentNamesTheRequest() throws Exception {
-        assertThat(detailsOf(span(1, 1, 0, 9)).request().getName()).isEqualTo("span 1");
+        assertThat(detailsOf(span(1, 1, 0, 9)).request().getName()).isEqualTo("span-1");
     }
 
     private static String messageOf(Span.Builder... spans) throws Exception {
@@ -425,7 +425,7 @@ class CauseTest {
         SpanColumns columns =
                 Traces.columns(
                         TracesData.newBuilder().addResourceSpans(resource).build().toByteArray());
-        String query = "{ name = `span 1` }";
+        String query = "{ name = `span-1` }";
         String detailed = TraceQl.withHint(query, hint.text());
         TraceTable stored = TableSource.written(columns, BlockVersion.VPARQUET5).table(0);
         TraceMatch match = search(detailed, new SpanTable(columns));
@@ -456,7 +456,7 @@ class CauseTest {
                 .setTraceId(id(1).concat(id(1)))
                 .setSpanId(id(id))
                 .setParentSpanId(parent == 0 ? ByteString.EMPTY : id(parent))
-                .setName("span " + id)
+                .setName("span-" + id)
                 .setStartTimeUnixNano(1000 + start)
                 .setEndTimeUnixNano(1000 + end);
     }

@@ -20,6 +20,9 @@ sealed interface Column {
     /** Text that no table keeps; see {@link TableContext#computed}. */
     enum Computed implements Column {
         TRACE_OUTCOME,
+        OPERATION,
+        SERVICE,
+        PARENT_SERVICE,
         CALL_TARGET,
         CALL_OUTCOME
     }
@@ -71,6 +74,9 @@ sealed interface Column {
             case KIND -> new Numbers(NumberField.SPAN_KIND, Type.KIND, Level.SPAN);
             case SPAN_OUTCOME -> new Text(StringField.SPAN_OUTCOME, Level.SPAN);
             case TRACE_OUTCOME -> Computed.TRACE_OUTCOME;
+            case OPERATION -> Computed.OPERATION;
+            case SERVICE -> Computed.SERVICE;
+            case PARENT_SERVICE -> Computed.PARENT_SERVICE;
             case CALL_TARGET -> Computed.CALL_TARGET;
             case CALL_OUTCOME -> Computed.CALL_OUTCOME;
             case SPAN_ID -> Id.SPAN_ID;

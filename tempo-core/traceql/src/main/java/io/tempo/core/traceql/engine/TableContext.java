@@ -1,13 +1,17 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
 import io.tempo.core.calls.Calls;
 import io.tempo.core.cause.TraceOutcomes;
+import io.tempo.core.columns.ParentResolver;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.traceql.SearchWords;
 
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
@@ -23,7 +27,8 @@ final class TableContext {
     private final Map<SearchWords, WordMatches> wordMatches = new HashMap<>();
     private int[] spanTrace;
     private int[] parents;
-    private StringColumn traceOutcomes;
+    private final Map<Column.Computed, StringColumn> computed =
+            new EnumMap<>(Column.Computed.class);
     private Calls calls;
 
     TableContext(
@@ -82,8 +87,15 @@ final class TableContext {
 
     /** A column that is derived from whole traces. */
     StringColumn computed(Column.Computed column) {
+        return computed.computeIfAbsent(column, this::compute);
+    }
+
+    private StringColumn compute(Column.Computed column) {
         return switch (column) {
-            case TRACE_OUTCOME -> traceOutcomes();
+            case TRACE_OUTCOME -> TraceOutcomes.compute(table);
+            case OPERATION -> new Operations(table).column();
+            case SERVICE -> new Services(table).column(spanCount(), span -> span);
+            case PARENT_SERVICE -> new Services(table).column(spanCount(), span -> parents()[span]);
             case CALL_TARGET -> calls().targets();
             case CALL_OUTCOME -> calls().outcomes();
         };
@@ -94,13 +106,6 @@ final class TableContext {
             calls = new Calls(table, parents());
         }
         return calls;
-    }
-
-    private StringColumn traceOutcomes() {
-        if (traceOutcomes == null) {
-            traceOutcomes = TraceOutcomes.compute(table);
-        }
-        return traceOutcomes;
     }
 
     /** Where the table has some words. */

@@ -1,22 +1,21 @@
-package io.tempo.querier.diagnosis;
+package io.tempo.core.cause;
 
 import com.google.common.hash.Hashing;
 
-import io.tempo.core.cause.Peers;
-import io.tempo.core.search.TraceMatch;
+import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.Masks;
 import io.tempo.core.tempopb.TraceCause;
 
 import java.nio.charset.StandardCharsets;
-import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * What tells one error from another.
  *
+ * @param service the full name, as {@link io.tempo.core.names.Services} has it
  * @param message masked; "" if the span has only a code, or is a time-out, whose words depend on
  *     which side noticed it first
  */
-record ErrorKey(
+public record ErrorKey(
         String service,
         String operation,
         String exceptionType,
@@ -25,33 +24,27 @@ record ErrorKey(
         String message) {
 
     /** Stands for the rare messages of an operation that has very many. */
-    static final String OTHER_MESSAGES = "(other messages)";
+    public static final String OTHER_MESSAGES = "(other messages)";
 
-    static ErrorKey of(TraceCause error) {
+    /** The key of an error that was read for {@link DetailsHint#ERRORS}. */
+    public static ErrorKey of(TraceCause error) {
         return new ErrorKey(
                 error.getServiceName(),
-                Masks.ofName(error.getName()),
+                error.getName(),
                 error.getExceptionType(),
                 error.getCode(),
-                Peers.masked(error.getPeer()),
+                Dependencies.atAnyAddress(error.getPeer()),
                 error.getMessageField().isEmpty() || !error.getWaitingFor().isEmpty()
                         ? ""
                         : Masks.ofMessage(error.getMessage()));
     }
 
-    /** The errors of a trace, its cause first. */
-    static List<TraceCause> errorsOf(TraceMatch trace) {
-        return Stream.concat(
-                        trace.details().cause().stream(), trace.details().otherErrors().stream())
-                .toList();
-    }
-
-    ErrorKey withOtherMessages() {
+    public ErrorKey withOtherMessages() {
         return new ErrorKey(service, operation, exceptionType, code, peer, OTHER_MESSAGES);
     }
 
     /** 16 hexadecimal digits, the same in every process. */
-    String id() {
+    public String id() {
         String text = String.join("\0", service, operation, exceptionType, code, peer, message);
         return Hashing.farmHashFingerprint64().hashString(text, StandardCharsets.UTF_8).toString();
     }

@@ -1,6 +1,5 @@
-package io.tempo.core.traceql.engine;
+package io.tempo.core.columns;
 
-import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 
 import java.util.Arrays;
@@ -12,7 +11,7 @@ import java.util.Arrays;
  *
  * <p>Time: O(n log n) in the spans of a trace.
  */
-final class ParentResolver {
+public final class ParentResolver {
 
     private static final long KIND_SERVER = 2;
     private static final long KIND_CLIENT = 3;
@@ -25,12 +24,13 @@ final class ParentResolver {
 
     private int[] spans = new int[64];
 
-    ParentResolver(TraceTable table) {
+    public ParentResolver(TraceTable table) {
         this.table = table;
         this.parents = new int[table.spanCount()];
     }
 
-    int[] parents() {
+    /** The row of each span's parent, or -1. */
+    public int[] parents() {
         Arrays.fill(parents, -1);
         long[] left = table.numbers(NumberField.SPAN_NESTED_SET_LEFT);
         long[] parent = table.numbers(NumberField.SPAN_NESTED_SET_PARENT);
@@ -48,7 +48,8 @@ final class ParentResolver {
 
     /** Gives whether all spans have a number. */
     private boolean byNumbers(long[] left, long[] parent, int from, int to) {
-        // Two numbers a span and two for its parent, if that is missing: a table by number is small.
+        // Two numbers a span and two for its parent, if that is missing: a table by number is
+        // small.
         int size = 4 * (to - from) + 1;
         if (spans.length < size) {
             spans = new int[Math.max(size, spans.length * 2)];

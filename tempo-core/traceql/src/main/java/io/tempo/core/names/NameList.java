@@ -1,0 +1,125 @@
+package io.tempo.core.names;
+
+import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.AttributeColumn;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.ValueType;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BinaryOperator;
+import java.util.function.IntBinaryOperator;
+import java.util.function.IntUnaryOperator;
+import java.util.function.LongToIntFunction;
+import java.util.function.UnaryOperator;
+
+/**
+ * Numbers the names that are made from the values of one table, and their parts. Its functions work
+ * on texts once for each distinct value, and after that only on numbers, without allocating. Not
+ * thread-safe.
+ */
+public final class NameList {
+
+    /** The id of "". */
+    public static final int NONE = 0;
+
+    private static final int CACHE_BITS = 9;
+
+    private final List<String> texts = new ArrayList<>(List.of(""));
+    private final Map<String, Integer> ids = new HashMap<>(Map.of("", NONE));
+
+    /** The id of a text; equal texts have the same. */
+    public int idOf(String text) {
+        return ids.computeIfAbsent(
+                text,
+                _ -> {
+                    texts.add(text);
+                    return texts.size() - 1;
+                });
+    }
+
+    public String text(int id) {
+        return texts.get(id);
+    }
+
+    /** The texts by id, those of parts included. */
+    public ByteStrings strings() {
+        return ByteStrings.of(texts.toArray(String[]::new));
+    }
+
+    /** From the ids of two texts to the id of what a function makes of them. */
+    public IntBinaryOperator combining(BinaryOperator<String> function) {
+        LongToIntFunction cache =
+                cached(pair -> idOf(function.apply(text((int) (pair >> 32)), text((int) pair))));
+        return (left, right) -> cache.applyAsInt((long) left << 32 | right);
+    }
+
+    /** From the positions in a dictionary to the id of what a function makes of their texts. */
+    IntUnaryOperator mapping(ByteStrings dictionary, UnaryOperator<String> function) {
+        int[] known = new int[dictionary.size()];
+        return position -> {
+            if (known[position] == 0) {
+                known[position] = idOf(function.apply(dictionary.text(position))) + 1;
+            }
+            return known[position] - 1;
+        };
+    }
+
+    /**
+     * From the owners of an attribute with several spellings to the id of what a function makes of
+     * its text or integer. A column is read only when an owner lacks all that are preferred to it.
+     */
+    public IntUnaryOperator attribute(
+            TraceTable table,
+            AttributeScope scope,
+            List<String> keys,
+            UnaryOperator<String> function) {
+        IntUnaryOperator[] columns = new IntUnaryOperator[keys.size()];
+        return owner -> {
+            int id = NONE;
+            for (int k = 0; k < columns.length && id == NONE; k++) {
+                if (columns[k] == null) {
+                    columns[k] = valuesOf(table.attribute(scope, keys.get(k)), function);
+                }
+                id = columns[k].applyAsInt(owner);
+            }
+            return id;
+        };
+    }
+
+    private IntUnaryOperator valuesOf(AttributeColumn column, UnaryOperator<String> function) {
+        if (column == null) {
+            return _ -> NONE;
+        }
+        IntUnaryOperator strings = mapping(column.strings(), function);
+        LongToIntFunction numbers = cached(number -> idOf(function.apply(Long.toString(number))));
+        return owner ->
+                switch (column.types()[owner]) {
+                    case ValueType.STRING -> strings.applyAsInt((int) column.values()[owner]);
+                    case ValueType.INT -> numbers.applyAsInt(column.values()[owner]);
+                    default -> NONE;
+                };
+    }
+
+    /** A cache with two slots for each hash, so that frequent keys rarely evict each other. */
+    private static LongToIntFunction cached(LongToIntFunction function) {
+        long[] keys = new long[2 << CACHE_BITS];
+        int[] known = new int[2 << CACHE_BITS];
+        return key -> {
+            int slot = 2 * (int) (key * 0x9E3779B97F4A7C15L >>> (64 - CACHE_BITS));
+            if (known[slot + 1] != 0 && keys[slot + 1] == key) {
+                return known[slot + 1] - 1;
+            }
+            if (known[slot] == 0 || keys[slot] != key) {
+                keys[slot + 1] = keys[slot];
+                known[slot + 1] = known[slot];
+                keys[slot] = key;
+                known[slot] = function.applyAsInt(key) + 1;
+            }
+            return known[slot] - 1;
+        };
+    }
+}

@@ -1,0 +1,121 @@
+package io.tempo.core.names;
+
+import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.model.AttributeScope;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntBinaryOperator;
+import java.util.function.IntUnaryOperator;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * Names the services of a table. A {@code service.name} is unique only within its {@code
+ * service.namespace}, so the <em>full name</em> is {@code namespace/name}, or only the name without
+ * a namespace. In both parts, {@code %} and {@code /} are escaped as in URLs. Answers have the
+ * {@linkplain #shortener short name}. Not thread-safe.
+ */
+public final class Services {
+
+    private static final String NAMESPACE = "service.namespace";
+
+    /** The columns that are read. */
+    public static final List<TableColumn> COLUMNS =
+            List.of(
+                    new TableColumn.Attribute(
+                            AttributeScope.RESOURCE, TraceTable.SERVICE_NAME, true),
+                    new TableColumn.Attribute(AttributeScope.RESOURCE, NAMESPACE, true));
+
+    private final NameList names = new NameList();
+    private final int[] resources;
+    private final int[] byResource;
+
+    /** Takes time by the resources of the table. */
+    public Services(TraceTable table) {
+        IntUnaryOperator name = attribute(table, TraceTable.SERVICE_NAME);
+        IntUnaryOperator namespace = attribute(table, NAMESPACE);
+        IntBinaryOperator full = names.combining(Services::fullName);
+        resources = table.spanResource();
+        byResource = new int[table.resourceCount()];
+        Arrays.setAll(
+                byResource,
+                one -> full.applyAsInt(namespace.applyAsInt(one), name.applyAsInt(one)));
+    }
+
+    private IntUnaryOperator attribute(TraceTable table, String key) {
+        return names.attribute(table, AttributeScope.RESOURCE, List.of(key), text -> text);
+    }
+
+    /** The same for the spans of one service; {@link NameList#NONE} if it has no name. */
+    public int idOf(int span) {
+        return byResource[resources[span]];
+    }
+
+    /** The full name of a span's service; "" if it has none. */
+    public String of(int span) {
+        return names.text(idOf(span));
+    }
+
+    /**
+     * A column with the full name of another span's service in the row of each span.
+     *
+     * @param other gives that span, or -1 for the value ""
+     */
+    public StringColumn column(int spanCount, IntUnaryOperator other) {
+        int[] ids = new int[spanCount];
+        for (int span = 0; span < spanCount; span++) {
+            int named = other.applyAsInt(span);
+            ids[span] = named < 0 ? NameList.NONE : idOf(named);
+        }
+        return new StringColumn(ids, names.strings());
+    }
+
+    /** The full name for the values of the two attributes, each "" if it is absent. */
+    public static String fullName(String namespace, String name) {
+        return namespace.isEmpty() || name.isEmpty()
+                ? escaped(name)
+                : escaped(namespace) + "/" + escaped(name);
+    }
+
+    private static String escaped(String part) {
+        return part.replace("%", "%25").replace("/", "%2F");
+    }
+
+    /** The {@code service.name} in a full name. */
+    public static String nameIn(String fullName) {
+        return fullName.substring(fullName.indexOf('/') + 1)
+                .replace("%2F", "/")
+                .replace("%25", "%");
+    }
+
+    public static boolean hasNamespace(String fullName) {
+        return fullName.contains("/");
+    }
+
+    /**
+     * From a full name to the name in answers: {@code service.name}, unless two of these services
+     * share that.
+     */
+    public static UnaryOperator<String> shortener(Collection<String> fullNames) {
+        Map<String, Long> uses =
+                Set.copyOf(fullNames).stream()
+                        .collect(Collectors.groupingBy(Services::nameIn, Collectors.counting()));
+        return full -> uses.getOrDefault(nameIn(full), 0L) > 1 ? full : nameIn(full);
+    }
+
+    /**
+     * The TraceQL condition for the spans of a service. Without a namespace, it is one that indexes
+     * answer, and that also finds the name in any namespace.
+     */
+    public static String condition(String fullName) {
+        return hasNamespace(fullName)
+                ? "span:service = " + Masks.literal(fullName)
+                : "resource.service.name = " + Masks.literal(nameIn(fullName));
+    }
+}
