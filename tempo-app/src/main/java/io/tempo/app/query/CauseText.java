@@ -79,7 +79,7 @@ final class CauseText {
             Optional<String> other,
             int others) {
         String label =
-                outcome.matches("refused|cancelled")
+                outcome.matches("refused|cancelled|background")
                         ? outcome
                         : uncertain ? "probable cause" : "cause";
         return cause.map(text -> label + ": " + text + more(others))

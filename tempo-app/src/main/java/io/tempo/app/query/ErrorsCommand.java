@@ -70,11 +70,13 @@ final class ErrorsCommand extends SelectionCommand {
                     group.at("/roots/0/operation").asText());
             String trend = group.path("trend").asText();
             long cancelled = group.path("cancelled").asLong();
+            long background = group.path("background").asLong();
             table.addWrapped(
                     "  "
                             + (trend.isEmpty() ? "" : "[" + trend + "] ")
                             + error(group)
-                            + (cancelled == 0 ? "" : " (" + cancelled + " cancelled)"),
+                            + (cancelled == 0 ? "" : " (" + cancelled + " cancelled)")
+                            + (background == 0 ? "" : " (" + background + " in the background)"),
                     terminal.width());
         }
         table.print(terminal, out);

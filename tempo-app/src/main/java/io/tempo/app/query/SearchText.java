@@ -37,7 +37,7 @@ final class SearchText {
                     Times.seconds(trace.path("startTimeUnixNano").asLong(), terminal.zone()),
                     duration(trace.path("durationMs").asLong()),
                     matched(trace),
-                    trace.at("/request/serviceName").asText(trace.path("rootServiceName").asText()),
+                    serviceName(trace),
                     requestName(trace));
             CauseText.ofMatch(trace)
                     .ifPresent(line -> table.addWrapped("  " + line, terminal.width()));
@@ -52,10 +52,15 @@ final class SearchText {
         out.println(Quantity.count(traces.size(), "trace") + ", " + work(answer.path("metrics")));
     }
 
+    private static String serviceName(JsonNode trace) {
+        String sent = trace.at("/request/serviceName").asText(trace.path("rootServiceName").asText());
+        return trace.at("/request/rootService").asText(sent);
+    }
+
     /** The top span stands for a missing root. */
     private static String requestName(JsonNode trace) {
         String name = trace.path("rootTraceName").asText(trace.at("/request/name").asText());
-        return (name + " " + trace.at("/request/path").asText()).strip();
+        return (trace.at("/request/rootOperation").asText(name) + " " + trace.at("/request/path").asText()).strip();
     }
 
     /** The answer counts whole milliseconds. */

@@ -3,6 +3,8 @@ package io.tempo.querier.api;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.QueryParams;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
@@ -117,6 +119,11 @@ final class MapApi {
         @Override
         public List<TraceMatch> search(Selection query, int limit) throws InterruptedException {
             return source.newest(new TraceSource.Search(query, limit, 1));
+        }
+
+        @Override
+        public TracesData trace(TraceId id, Selection range) throws InterruptedException {
+            return source.trace(id, range);
         }
 
         @Override

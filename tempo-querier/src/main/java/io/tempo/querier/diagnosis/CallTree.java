@@ -16,17 +16,22 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The call trees of the traces of two samples, merged into one for each root operation. */
+/**
+ * The call trees of the traces of two samples, merged into one for each root operation. Work in the
+ * background is left out, unless there is nothing else.
+ */
 final class CallTree {
 
     private final Map<Operation, CallNode> roots = new LinkedHashMap<>();
     private final SetMultimap<Call, String> callees = HashMultimap.create();
     private final Map<String, String> maskedPeers = new HashMap<>();
+    private final Set<Operation> requested = new HashSet<>();
     private final RewrittenQueries rewritten;
     private final List<CallNode> nodes;
     private final double currentRequests;
@@ -44,6 +49,11 @@ final class CallTree {
             }
         }
         rewritten = new RewrittenQueries(current.traces(), baseline.traces());
+        for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
+            if (!isBackground(request)) {
+                requested.add(request.root());
+            }
+        }
         add(BASELINE, baseline);
         add(CURRENT, current);
         nodes = depthFirst();
@@ -62,8 +72,15 @@ final class CallTree {
     private void add(CallNode.Side side, Traffic traffic) {
         Set<TraceId> representatives = traffic.representatives();
         for (WeightedTrace request : traffic.traces()) {
-            add(side, request, representatives.contains(request.trace().traceId()));
+            // A lone call that is usually answered is a request to a service that is down.
+            if (requested.isEmpty() || requested.contains(request.root())) {
+                add(side, request, representatives.contains(request.trace().traceId()));
+            }
         }
+    }
+
+    private static boolean isBackground(WeightedTrace request) {
+        return request.trace().details().request().getBackground();
     }
 
     private void add(CallNode.Side side, WeightedTrace request, boolean isRepresentative) {

@@ -77,10 +77,14 @@ public final class Changes {
         }
         List<List<Difference>> ranked = byOperation(differences);
         List<List<Difference>> shown = ranked.subList(0, Math.min(MAX_FINDINGS, ranked.size()));
+        List<WeightedTrace> both =
+                Stream.concat(now.traces().stream(), before.traces().stream()).toList();
         TreeRows rows =
                 new TreeRows(
                         tree,
-                        shown.stream().map(one -> one.getFirst().nodes().getFirst()).toList());
+                        shown.stream().map(one -> one.getFirst().nodes().getFirst()).toList(),
+                        ServiceNames.of(source, current, both));
+        warnings.addAll(ManyNames.warnings(both, rows.services));
         List<ChangeReport.Finding> findings =
                 findings(sides, shown, rows, !WeightedTrace.samplingNote(now.traces()).isEmpty());
         warnings.addAll(warnings(tree, now, before));
@@ -148,14 +152,14 @@ public final class Changes {
                         && !first.service().equals(operation.service())
                         && first.service().equals(operation.peer());
         return new ChangeReport.Finding(
-                first.service(),
+                rows.services.apply(first.service()),
                 blamesPeer ? calledName(node) : operation.name(),
-                blamesPeer ? "" : operation.peer(),
-                blamesPeer ? operation.service() : node.caller(),
+                blamesPeer ? "" : operation.shown(rows.services).peer(),
+                rows.services.apply(blamesPeer ? operation.service() : node.caller()),
                 first.kind().word(),
                 ofOperation.stream()
                         .map(Difference::text)
-                        .collect(joining("; ", operation.text() + ": ", "")),
+                        .collect(joining("; ", operation.shown(rows.services).text() + ": ", "")),
                 Figures.rounded(first.before()),
                 Figures.rounded(first.after()),
                 Figures.rounded(

@@ -157,18 +157,23 @@ final class Differences {
 
     /**
      * A service that is short of resources is a little slower in many operations. Its worst one
-     * therefore counts for all of them.
+     * therefore counts for all of them, also if that one adds its time by more calls.
      */
     private static double support(Difference difference, List<Difference> found) {
         DoubleSummaryStatistics slower =
                 found.stream()
-                        .filter(other -> other.kind() == Kind.SLOWER)
+                        .filter(Differences::addsTime)
                         .filter(other -> other.service().equals(difference.service()))
                         .mapToDouble(Difference::importance)
                         .summaryStatistics();
-        return difference.kind() == Kind.SLOWER && difference.importance() == slower.getMax()
+        return addsTime(difference) && difference.importance() == slower.getMax()
                 ? Math.max(1, Math.min(1, slower.getSum()) / slower.getMax())
                 : 1;
+    }
+
+    private static boolean addsTime(Difference difference) {
+        return difference.kind() == Kind.SLOWER
+                || (difference.kind() == Kind.MORE_CALLS && difference.deltaMillis() > 0);
     }
 
     private static List<Operation> withParent(CallNode node) {

@@ -86,7 +86,7 @@ final class ErrorChange {
 
     private static String verb(Visit error) {
         Outcome outcome = error.request().outcome();
-        if (error.isCause() && outcome != Outcome.FAILED) {
+        if (error.isCause() && outcome != Outcome.FAILED && outcome != Outcome.BACKGROUND) {
             return " " + outcome.word();
         }
         return (error.calls().getTimedOut() ? " timed out" : " failed")

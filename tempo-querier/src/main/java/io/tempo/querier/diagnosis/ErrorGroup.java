@@ -10,6 +10,7 @@ import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.Masks;
 import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCause;
 
@@ -19,10 +20,12 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** The requests that have one error. Not thread-safe. */
@@ -31,10 +34,13 @@ final class ErrorGroup {
     private static final int MAX_MESSAGES = 5;
     private static final int MAX_ROOTS = 5;
     private static final int MAX_EXAMPLES = 3;
+    private static final int MAX_WITHOUT_ROUTE = 100;
 
     private final ErrorKey key;
     private final Set<ErrorKey> members = new HashSet<>();
     private final Map<TraceId, Occurrence> byTrace = new LinkedHashMap<>();
+
+    private UnaryOperator<String> services = Services::nameIn;
 
     /** The error in one trace. */
     record Occurrence(WeightedTrace request, TraceCause error) {
@@ -49,7 +55,9 @@ final class ErrorGroup {
 
         /** What this error did to the request. */
         Outcome outcome() {
-            if (isCause() || request.outcome() == Outcome.UNDECIDED) {
+            if (isCause()
+                    || request.outcome() == Outcome.UNDECIDED
+                    || request.outcome() == Outcome.BACKGROUND) {
                 return request.outcome();
             }
             return error.getUncertain() ? Outcome.UNDECIDED : Outcome.HANDLED;
@@ -63,6 +71,11 @@ final class ErrorGroup {
             // Queriers of earlier releases do not send the start of the span.
             long start = error.getStartTimeUnixNano();
             return Figures.unixMillis(start == 0 ? trace().startNanos() : start);
+        }
+
+        /** An error shows when its span ends, which for a long job is hours after its start. */
+        long endMillis() {
+            return Math.max(startMillis(), Figures.unixMillis(error.getEndTimeUnixNano()));
         }
 
         Operation root() {
@@ -87,6 +100,15 @@ final class ErrorGroup {
 
     ErrorKey key() {
         return key;
+    }
+
+    /** Sets the function from the full names of services to those in reports. */
+    void showServices(UnaryOperator<String> shown) {
+        services = shown;
+    }
+
+    private boolean lacksRoute() {
+        return key.equals(ErrorKey.WITHOUT_ROUTE);
     }
 
     /** A trace counts once, as failed if the error is its cause. */
@@ -117,6 +139,22 @@ final class ErrorGroup {
 
     /** The TraceQL filter for its spans. */
     String filter() {
+        if (lacksRoute()) {
+            return mostFrequent(
+                            one ->
+                                    Operations.condition(
+                                            one.error().getServiceName(), one.error().getName()))
+                    .stream()
+                    .limit(MAX_WITHOUT_ROUTE)
+                    .map(Map.Entry::getKey)
+                    .collect(
+                            Collectors.joining(
+                                    ") || (",
+                                    "{ "
+                                            + SpanOutcome.REFUSED.condition()
+                                            + " && kind = server && ((",
+                                    ")) }"));
+        }
         TraceCause error = occurrences().iterator().next().error();
         List<String> conditions =
                 new ArrayList<>(List.of(Operations.condition(key.service(), key.operation())));
@@ -142,6 +180,10 @@ final class ErrorGroup {
 
     /** Where its spans are counted. */
     Stratum stratum() {
+        if (lacksRoute()) {
+            return Stratum.of(mostFrequent(one -> one.request().root()).getFirst().getKey())
+                    .with(Stratum.Spans.REFUSED);
+        }
         boolean refused =
                 Conventions.ofHttpStatus(key.code())
                         .or(() -> Conventions.ofRpcStatus(key.code()))
@@ -167,9 +209,20 @@ final class ErrorGroup {
                         .toList();
         List<Map.Entry<String, Double>> peers = mostFrequent(one -> one.error().getPeer());
         String peer = peers.size() == 1 ? peers.getFirst().getKey() : key.peer();
+        List<Map.Entry<String, Double>> owners = mostFrequent(one -> one.error().getServiceName());
+        LongSummaryStatistics ends =
+                newest.stream()
+                        .mapToLong(
+                                one ->
+                                        Math.min(
+                                                one.endMillis(),
+                                                Math.max(
+                                                        one.startMillis(),
+                                                        1000 * selection.endSeconds())))
+                        .summaryStatistics();
         return new ErrorReport.Group(
                 key.id(),
-                key.service(),
+                owners.size() == 1 ? services.apply(owners.getFirst().getKey()) : "",
                 key.operation(),
                 key.exceptionType(),
                 key.code(),
@@ -183,21 +236,20 @@ final class ErrorGroup {
                 requests(Outcome.HANDLED),
                 requests(Outcome.UNDECIDED),
                 requests(Outcome.CANCELLED),
+                requests(Outcome.BACKGROUND),
+                lacksRoute() || requests(Outcome.BACKGROUND) == requests(),
                 trend,
                 counts,
-                newest.getLast().startMillis(),
-                newest.getFirst().startMillis(),
+                ends.getMin(),
+                ends.getMax(),
                 selection.spans(filter()).query(),
-                mostFrequent(Occurrence::root).stream()
-                        .limit(MAX_ROOTS)
-                        .map(ErrorGroup::root)
-                        .toList(),
+                mostFrequent(Occurrence::root).stream().limit(MAX_ROOTS).map(this::root).toList(),
                 newest.stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
     }
 
     private String title(List<ErrorReport.Message> messages, String peer) {
         String first = messages.getFirst().text();
-        if (messages.size() == 1) {
+        if (messages.size() == 1 && !lacksRoute()) {
             return first;
         }
         if (!key.message().isEmpty()) {
@@ -228,9 +280,11 @@ final class ErrorGroup {
                 .toList();
     }
 
-    private static ErrorReport.Root root(Map.Entry<Operation, Double> root) {
+    private ErrorReport.Root root(Map.Entry<Operation, Double> root) {
         return new ErrorReport.Root(
-                root.getKey().service(), root.getKey().name(), Math.round(root.getValue()));
+                services.apply(root.getKey().service()),
+                root.getKey().name(),
+                Math.round(root.getValue()));
     }
 
     private static ErrorReport.Example example(Occurrence occurrence) {

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -68,6 +69,9 @@ public final class ErrorGroups {
         traces = requestsOf(all);
         incompleteRequests = total(traces.stream()) - total(requestsOf(origins).stream());
         groups = group(origins);
+        UnaryOperator<String> services = ServiceNames.of(source, selection, traces);
+        groups.forEach(group -> group.showServices(services));
+        warnings.addAll(ManyNames.warnings(traces, services));
         rare.flatMap(messages -> messages.warning(groups)).ifPresent(warnings::add);
     }
 
@@ -186,12 +190,15 @@ public final class ErrorGroups {
                 requests(Outcome.HANDLED),
                 requests(Outcome.UNDECIDED),
                 requests(Outcome.CANCELLED),
+                requests(Outcome.BACKGROUND),
                 incompleteRequests,
                 new SampleSize(traces.size(), total, total > traces.size() || isSampled),
                 selection.startSeconds() * 1000,
                 stepSeconds * 1000,
                 described(groups).stream()
-                        .sorted(Comparator.comparing(group -> group.trend().isEmpty()))
+                        .sorted(
+                                Comparator.comparing(ErrorReport.Group::noise)
+                                        .thenComparing(group -> group.trend().isEmpty()))
                         .limit(MAX_GROUPS)
                         .toList(),
                 Math.max(0, groups.size() - MAX_GROUPS),

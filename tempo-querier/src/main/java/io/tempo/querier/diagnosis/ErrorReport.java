@@ -6,10 +6,11 @@ import java.util.List;
  * The errors in a selection of traces. All counts are of traces, and estimates if it is sampled.
  *
  * @param failedRequests this and the next four: by {@link io.tempo.core.cause.Outcome}
+ * @param backgroundTraces lone calls and connections with errors, which are no requests
  * @param incompleteRequests those that are in no group, because the span in which their error began
  *     has not arrived
  * @param groups new and growing ones first, then those that make requests fail, then the most
- *     frequent
+ *     frequent; noise last
  */
 public record ErrorReport(
         long failedRequests,
@@ -17,6 +18,7 @@ public record ErrorReport(
         long handledRequests,
         long undecidedRequests,
         long cancelledRequests,
+        long backgroundTraces,
         long incompleteRequests,
         SampleSize sample,
         long startUnixMs,
@@ -34,8 +36,11 @@ public record ErrorReport(
      *     cancelled}
      * @param handled requests that got over it
      * @param undecided the other requests that have it
+     * @param background traces with it that are no requests
+     * @param noise whether it has only those, or is the group of the refusals without a route
      * @param trend "new", "growing" or ""
      * @param counts requests in each step of the report
+     * @param firstUnixMs when its first span ended; likewise {@code lastUnixMs}
      * @param query TraceQL that finds its spans
      * @param examples the newest
      */
@@ -55,6 +60,8 @@ public record ErrorReport(
             long handled,
             long undecided,
             long cancelled,
+            long background,
+            boolean noise,
             String trend,
             List<Long> counts,
             long firstUnixMs,

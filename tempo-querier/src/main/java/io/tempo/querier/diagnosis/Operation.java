@@ -1,16 +1,24 @@
 package io.tempo.querier.diagnosis;
 
+import java.util.function.UnaryOperator;
+
 /**
  * What a span does, as far as it is the same in every request.
  *
- * @param name masked
+ * @param service the full name
  * @param peer whom the span calls: a service if {@code isEdge}, else a host or ""
  * @param isEdge whether the peer has spans of its own, so that this span's self time is spent
  *     between the two services
  */
 record Operation(String service, String name, String peer, boolean isEdge) {
 
-    /** Such as "orders SELECT prices" or "payment POST to bank:443". */
+    /** With other names for its services. */
+    Operation shown(UnaryOperator<String> services) {
+        return new Operation(
+                services.apply(service), name, isEdge ? services.apply(peer) : peer, isEdge);
+    }
+
+    /** Such as "cart GET /cart" or "payment POST to bank:443". */
     String text() {
         return (service + " " + name).strip() + (peer.isEmpty() ? "" : " to " + peer);
     }

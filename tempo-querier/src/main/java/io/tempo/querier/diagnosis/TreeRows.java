@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** The nodes of a call tree that a report shows: those of findings, then those with most time. */
@@ -21,7 +22,11 @@ final class TreeRows {
     private final List<ChangeReport.Node> rows = new ArrayList<>();
     private final Map<CallNode, ChangeReport.Node> byNode = new HashMap<>();
 
-    TreeRows(CallTree tree, List<CallNode> ofFindings) {
+    /** From the full name of a service to the one that is shown. */
+    final UnaryOperator<String> services;
+
+    TreeRows(CallTree tree, List<CallNode> ofFindings, UnaryOperator<String> services) {
+        this.services = services;
         Stream<CallNode> byTime =
                 tree.nodes().stream()
                         .map(node -> Map.entry(node, totalMillis(node)))
@@ -59,14 +64,15 @@ final class TreeRows {
 
     private void add(CallNode node) {
         ChangeReport.Node parent = byNode.get(node.parent());
+        Operation operation = node.operation().shown(services);
         ChangeReport.Node row =
                 new ChangeReport.Node(
                         rows.size(),
                         parent == null ? null : parent.id(),
                         parent == null ? 0 : parent.depth() + 1,
-                        node.operation().service(),
-                        node.operation().name(),
-                        node.operation().peer(),
+                        operation.service(),
+                        operation.name(),
+                        operation.peer(),
                         stats(node, CURRENT),
                         stats(node, BASELINE),
                         Figures.rounded(selfMillis(node, CURRENT) - selfMillis(node, BASELINE)));

@@ -46,7 +46,10 @@ final class CallEdges {
         List<CallGroup> groups = new ArrayList<>(CallGroup.find(source, traces));
         callees.learn(groups);
         if (groups.stream()
-                .anyMatch(group -> group.outcome() == SpanOutcome.FAILED && isExternal(group))) {
+                .anyMatch(
+                        group ->
+                                group.outcome() == SpanOutcome.FAILED
+                                        && (isExternal(group) || group.lacksDatabase()))) {
             lookBack();
         }
         Predicate<CallGroup> ambiguous =
@@ -126,7 +129,7 @@ final class CallEdges {
         if (services.size() == 1) {
             return Node.serviceId(services.iterator().next());
         }
-        CallTarget target = group.target();
+        CallTarget target = callees.targetOf(group);
         String name = target.name().isEmpty() ? target.rpcService() : target.name();
         return Node.id(target.kind(), name.isEmpty() ? "unknown" : name);
     }

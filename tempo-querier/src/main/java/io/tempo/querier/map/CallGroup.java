@@ -63,6 +63,10 @@ record CallGroup(
         return groups;
     }
 
+    boolean lacksDatabase() {
+        return target.kind() == CallTarget.Kind.DATABASE && target.name().isEmpty();
+    }
+
     boolean isAnswered() {
         return target.kind() == CallTarget.Kind.SERVICE;
     }

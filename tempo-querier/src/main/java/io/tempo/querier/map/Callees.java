@@ -1,5 +1,7 @@
 package io.tempo.querier.map;
 
+import io.tempo.core.calls.CallTarget;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -10,17 +12,39 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Learns from answered calls which services are behind an address or an RPC interface. */
+/**
+ * Learns from answered calls which services are behind an address or an RPC interface, and which
+ * databases each service uses.
+ */
 final class Callees {
     private static final Pattern LOOPBACK = Pattern.compile("localhost\\b|127\\.|\\[?::1\\b");
 
+    private static final Pattern WITHOUT_SQL =
+            Pattern.compile("redis|valkey|memcached|mongodb|elasticsearch");
+
+    private final Map<String, Set<CallTarget>> databases = new HashMap<>();
     private final Map<Key, Set<String>> services = new HashMap<>();
 
     /** A part that is "" stands for any. */
     private record Key(String caller, String address, String rpcService) {}
 
+    /**
+     * The only database of the caller for a statement that names none; else the call's own target.
+     */
+    CallTarget targetOf(CallGroup group) {
+        Set<CallTarget> known = databases.getOrDefault(group.caller(), Set.of());
+        return group.lacksDatabase() && known.size() == 1
+                ? known.iterator().next()
+                : group.target();
+    }
+
     void learn(List<CallGroup> groups) {
         for (CallGroup group : groups) {
+            if (group.target().kind() == CallTarget.Kind.DATABASE
+                    && !group.lacksDatabase()
+                    && !WITHOUT_SQL.matcher(group.target().name()).lookingAt()) {
+                databases.computeIfAbsent(group.caller(), _ -> new HashSet<>()).add(group.target());
+            }
             if (group.isAnswered()) {
                 keys(group)
                         .forEach(

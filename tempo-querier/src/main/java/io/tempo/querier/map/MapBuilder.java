@@ -17,7 +17,7 @@ import java.util.TreeMap;
 /** Makes the map of some traces. For one thread and one map. */
 public final class MapBuilder {
     private static final String REQUESTS =
-            "kind = server || kind = consumer || nestedSetParent < 0";
+            "kind = server || kind = consumer || (nestedSetParent < 0 && kind != client)";
 
     /** A crawler calls more hosts than anyone can look at. Failing edges are never cut. */
     private static final int MAX_EDGES = 10_000;
@@ -90,7 +90,11 @@ public final class MapBuilder {
         }
         called.forEach((id, node) -> nodes.merge(id, node, Node::max));
         warnings.addAll(source.warnings());
-        return new ServiceMap(List.copyOf(nodes.values()), kept, List.copyOf(warnings));
+        ServiceNodes services = new ServiceNodes(nodes.keySet());
+        return new ServiceMap(
+                nodes.values().stream().map(services::shortened).toList(),
+                kept.stream().map(services::shortened).toList(),
+                List.copyOf(warnings));
     }
 
     private void add(String id, long requests, long failed) {

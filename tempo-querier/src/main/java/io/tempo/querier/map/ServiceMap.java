@@ -17,8 +17,10 @@ public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnin
      * @param id its kind and its name, with a colon between them
      * @param requests the calls to it, or its server, consumer and root spans if these are more
      * @param failed those of them that failed
+     * @param condition of a service, TraceQL without braces for its spans; else ""
      */
-    public record Node(String id, String kind, String name, long requests, long failed) {
+    public record Node(
+            String id, String kind, String name, long requests, long failed, String condition) {
         static String id(CallTarget.Kind kind, String name) {
             return kind.word() + ':' + name;
         }
@@ -29,7 +31,11 @@ public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnin
 
         static Node of(String id, long requests, long failed) {
             String[] parts = id.split(":", 2);
-            return new Node(id, parts[0], parts[1], requests, failed);
+            return new Node(id, parts[0], parts[1], requests, failed, "");
+        }
+
+        Node with(String spans) {
+            return new Node(id, kind, name, requests, failed, spans);
         }
 
         Node max(Node other) {

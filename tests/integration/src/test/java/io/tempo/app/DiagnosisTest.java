@@ -156,7 +156,7 @@ class DiagnosisTest {
         assertThat(findings.at("/0/text").asText())
                 .matches(
                         "cart SELECT cents FROM prices .* to postgresql cart-db/cart: 1 → 2\\d"
-                            + " calls, \\+1\\d\\d ms");
+                                + " calls, \\+1\\d\\d ms");
         assertThat(findings.at("/0/caller").asText()).isEqualTo("storefront");
     }
 

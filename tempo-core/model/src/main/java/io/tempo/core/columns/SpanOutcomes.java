@@ -28,6 +28,10 @@ import java.util.stream.Stream;
  *   <li>the status ok, or a successful response;
  *   <li>{@code error.type}, or an event that reports an error.
  * </ol>
+ *
+ * <p>The status ok is how the specification lets an operator silence an error. It does so only for
+ * refusals, and not with Micrometer, since some libraries set it on every span without an
+ * exception.
  */
 public final class SpanOutcomes {
 
@@ -38,6 +42,7 @@ public final class SpanOutcomes {
                             Stream.of(
                                             Conventions.HTTP_STATUS,
                                             Conventions.RPC_STATUS,
+                                            Conventions.RPC_SYSTEM,
                                             Conventions.RESULT,
                                             List.of(
                                                     Conventions.MICROMETER_STATUS,
@@ -55,6 +60,7 @@ public final class SpanOutcomes {
             ByteStrings.of(BY_ID.stream().map(SpanOutcome::word).toArray(String[]::new));
     private static final int OK = BY_ID.indexOf(SpanOutcome.OK);
     private static final int FAILED = BY_ID.indexOf(SpanOutcome.FAILED);
+    private static final int REFUSED = BY_ID.indexOf(SpanOutcome.REFUSED);
     private static final int UNDECIDED = -1;
 
     /** OTLP's status codes. */
@@ -65,6 +71,7 @@ public final class SpanOutcomes {
     private final TraceTable table;
     private final Function<String, AttributeEntries> attributes;
     private final int[] ids;
+    private final BitSet ofMicrometer = new BitSet();
 
     private SpanOutcomes(TraceTable table, Function<String, AttributeEntries> attributes) {
         this.attributes = attributes;
@@ -102,13 +109,34 @@ public final class SpanOutcomes {
         Conventions.HTTP_STATUS.forEach(key -> read(key, open, Conventions::ofHttpStatus));
         AttributeEntries marks = entries(Conventions.MICROMETER_OUTCOME);
         if (marks.count() > 0) {
-            BitSet marked = new BitSet();
-            Arrays.stream(marks.owners(), 0, marks.count()).forEach(marked::set);
-            read(Conventions.MICROMETER_STATUS, open.and(marked::get), Conventions::ofHttpStatus);
+            Arrays.stream(marks.owners(), 0, marks.count()).forEach(ofMicrometer::set);
+            read(
+                    Conventions.MICROMETER_STATUS,
+                    open.and(ofMicrometer::get),
+                    Conventions::ofHttpStatus);
         }
-        Conventions.RPC_STATUS.forEach(key -> read(key, open, Conventions::ofRpcStatus));
+        IntPredicate ofGrpc = open.and(withOtherRpcSystem().negate());
+        Conventions.RPC_STATUS.forEach(key -> read(key, ofGrpc, Conventions::ofRpcStatus));
         Conventions.RESULT.forEach(
                 key -> read(key, open, text -> failedIf(Conventions.isFailedResult(text))));
+    }
+
+    private IntPredicate withOtherRpcSystem() {
+        BitSet spans = new BitSet();
+        for (String key : Conventions.RPC_SYSTEM) {
+            AttributeEntries systems = entries(key);
+            Meanings isOther =
+                    new Meanings(
+                            systems.strings(),
+                            name -> failedIf(!Conventions.hasGrpcStatuses(name)));
+            for (int row = 0; row < systems.count(); row++) {
+                if (systems.types()[row] == ValueType.STRING
+                        && isOther.of(ValueType.STRING, systems.values()[row]) != UNDECIDED) {
+                    spans.set(systems.owners()[row]);
+                }
+            }
+        }
+        return spans::get;
     }
 
     private void readStatuses() {
@@ -116,7 +144,9 @@ public final class SpanOutcomes {
         for (int span = 0; span < ids.length; span++) {
             if (statuses[span] == STATUS_ERROR && ids[span] <= OK) {
                 ids[span] = FAILED;
-            } else if (statuses[span] == STATUS_OK && ids[span] == UNDECIDED) {
+            } else if (statuses[span] == STATUS_OK
+                    && (ids[span] == UNDECIDED
+                            || (ids[span] == REFUSED && !ofMicrometer.get(span)))) {
                 ids[span] = OK;
             }
         }

@@ -24,6 +24,36 @@ public final class Conventions {
 
     public static final List<String> MESSAGING_SYSTEM = List.of("messaging.system");
 
+    /** The id of a message, which is the same in each attempt; the last ones within a partition. */
+    public static final List<String> MESSAGE_ID =
+            List.of(
+                    "messaging.message.id",
+                    "messaging.message_id",
+                    "cloudevents.event_id",
+                    "bullmq.job.id",
+                    "messaging.bullmq.job.id",
+                    "messaging.kafka.offset",
+                    "messaging.kafka.message.offset",
+                    "kafka.offset");
+
+    public static final List<String> PARTITION =
+            List.of(
+                    "messaging.destination.partition.id",
+                    "messaging.kafka.destination.partition",
+                    "messaging.kafka.source.partition",
+                    "messaging.kafka.partition");
+
+    /** What tells the messages of one batch apart if they have no id. */
+    public static final List<String> MESSAGE_MARK =
+            List.of(
+                    "messaging.rabbitmq.message.delivery_tag",
+                    "messaging.kafka.message.key",
+                    "messaging.kafka.message_key",
+                    "messaging.message.conversation_id",
+                    "messaging.conversation_id");
+
+    public static final List<String> RPC_SYSTEM = List.of("rpc.system.name", "rpc.system");
+
     public static final List<String> HTTP_STATUS =
             List.of("http.response.status_code", "http.status_code");
 
@@ -83,7 +113,8 @@ public final class Conventions {
                     "graphql.operation.type",
                     "graphql.operation",
                     "mcp.method.name",
-                    "rpc.jsonrpc.version");
+                    "rpc.jsonrpc.version",
+                    "jsonrpc.protocol.version");
 
     /** By number, as in grpc/doc/statuscodes.md. */
     private static final List<String> GRPC_CODES =
@@ -146,6 +177,12 @@ public final class Conventions {
             case String name ->
                     GRPC_CODES.contains(name) ? Optional.of(SpanOutcome.FAILED) : Optional.empty();
         };
+    }
+
+    /** Whether the statuses of an {@link #RPC_SYSTEM} are those of gRPC; true if none is named. */
+    public static boolean hasGrpcStatuses(String system) {
+        String name = system.toLowerCase(Locale.ROOT);
+        return name.isEmpty() || name.contains("grpc") || name.startsWith("connect");
     }
 
     /** The name for the number of a gRPC status; any other text is returned as it is. */

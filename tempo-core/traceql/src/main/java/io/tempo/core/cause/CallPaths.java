@@ -118,7 +118,7 @@ final class CallPaths {
         int number = numbers.get(path);
         TraceCall.Builder call = calls.get(number - 1);
         count(tree, span, call)
-                .setTotalNanos(call.getTotalNanos() + tree.duration(span))
+                .setTotalNanos(call.getTotalNanos() + duration(span))
                 .setSelfNanos(call.getSelfNanos() + selfNanos(span, awaited(span, next)));
         int producer = tree.parent(span);
         if (tree.is(span, SpanKind.CONSUMER)
@@ -173,9 +173,28 @@ final class CallPaths {
                 .toArray();
     }
 
+    /** Some consumers' spans end before their work begins, so they last until that ends. */
+    private long duration(int span) {
+        if (!tree.is(span, SpanKind.CONSUMER)) {
+            return tree.duration(span);
+        }
+        long end = tree.end(span);
+        Queue<Integer> work = new ArrayDeque<>(List.of(span));
+        while (!work.isEmpty()) {
+            for (int child : tree.children(work.remove())) {
+                if (!tree.is(child, SpanKind.CONSUMER)
+                        && texts.service(child).equals(texts.service(span))) {
+                    end = Math.max(end, tree.end(child));
+                    work.add(child);
+                }
+            }
+        }
+        return end - tree.start(span);
+    }
+
     /** The time of a span in which none of the awaited spans runs. */
     private long selfNanos(int span, int[] awaited) {
-        long duration = tree.duration(span);
+        long duration = duration(span);
         long covered = 0;
         long reached = 0;
         for (int child : awaited) {

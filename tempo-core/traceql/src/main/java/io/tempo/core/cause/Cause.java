@@ -29,9 +29,6 @@ final class Cause {
     /** Node.js rounds the start of a span to milliseconds. */
     private static final long ROUNDING_NANOS = 1_000_000;
 
-    /** Bounds the work for a deep trace with many errors. */
-    private static final int MAX_DEPTH = 200;
-
     /** Work that ends in this last part of a call that timed out has noticed the deadline. */
     private static final int DEADLINE_PART = 20;
 
@@ -62,7 +59,13 @@ final class Cause {
         outcome = Outcome.HANDLED;
         judgeRoot();
         if (cause == NONE) {
-            judgeBackgroundWork();
+            judgeLaterWork();
+        }
+        if (cause != NONE) {
+            propagation.doubtful().stream().filter(origins::contains).forEach(uncertain::add);
+        }
+        if (texts.isBackground(tree.trace())) {
+            outcome = Outcome.BACKGROUND;
         }
     }
 
@@ -94,7 +97,9 @@ final class Cause {
     List<SpanError> above(int origin) {
         List<SpanError> errors = new ArrayList<>();
         int span = tree.parent(origin);
-        for (int depth = 0; span != NONE && depth < MAX_DEPTH; depth++, span = tree.parent(span)) {
+        for (int depth = 0;
+                span != NONE && depth < Propagation.MAX_DEPTH;
+                depth++, span = tree.parent(span)) {
             if (tree.hasFailed(span)) {
                 propagation
                         .failureOf(span)
@@ -106,7 +111,7 @@ final class Cause {
     }
 
     private void judgeRoot() {
-        List<Failure> failed = propagation.notRetried(tree.roots());
+        List<Failure> failed = notRepeated(tree.roots());
         if (!failed.isEmpty()) {
             judge(failed.getFirst());
             return;
@@ -158,16 +163,17 @@ final class Cause {
     }
 
     /** The root's response says nothing about consumers, or about work that began after it. */
-    private void judgeBackgroundWork() {
+    private void judgeLaterWork() {
         int root = tree.roots()[0];
         for (int parent : tree.spans()) {
             // Its later call may only have recorded the failure.
             if (cause == NONE
                     && tree.is(parent, SpanKind.CONSUMER)
-                    && propagation.passedOver(parent)) {
+                    && propagation.passedOver(parent)
+                    && !propagation.succeededLater(parent)) {
                 outcome = Outcome.UNDECIDED;
             }
-            for (Failure failure : propagation.notRetried(tree.children(parent))) {
+            for (Failure failure : notRepeated(tree.children(parent))) {
                 int span = failure.span();
                 if (cause == NONE && isConsumer(span)) {
                     judge(failure);
@@ -182,10 +188,20 @@ final class Cause {
         }
     }
 
+    private List<Failure> notRepeated(int[] siblings) {
+        return propagation.notRetried(siblings).stream()
+                .filter(one -> !propagation.succeededLater(one.span()))
+                .filter(one -> !propagation.succeededLater(one.error().span()))
+                .toList();
+    }
+
     /** Some workers do not set the kind of their spans. */
     private boolean isConsumer(int span) {
         int parent = tree.parent(span);
         return tree.is(span, SpanKind.CONSUMER)
+                || (!tree.isOutgoing(span)
+                        && !texts.messageId(span).isEmpty()
+                        && !texts.messageId(span).equals(texts.messageId(parent)))
                 || (tree.is(parent, SpanKind.PRODUCER)
                         && !texts.service(span).equals(texts.service(parent)));
     }
@@ -198,7 +214,8 @@ final class Cause {
         // A span that ended before its call, as a click does, cannot have handled the error.
         boolean mayHaveHandled =
                 !admitted && tree.end(span) >= tree.end(entry.suspects().getFirst().span());
-        if (!admitted && (tree.is(span, SpanKind.SERVER) || (refused && mayHaveHandled))) {
+        if ((!admitted && (tree.is(span, SpanKind.SERVER) || (refused && mayHaveHandled)))
+                || restsOnEvents(entry)) {
             outcome = Outcome.UNDECIDED;
             return;
         }
@@ -209,6 +226,21 @@ final class Cause {
                     case FAILED, OK -> Outcome.FAILED;
                 };
         blame(entry, verdict, mayHaveHandled);
+    }
+
+    /**
+     * By the specification, a span without a status has no error, and its events may be about
+     * something that it got over. Some workers report that their job failed only in this way.
+     */
+    private boolean restsOnEvents(Failure entry) {
+        for (Failure step = entry; ; step = step.suspects().getFirst()) {
+            if (!step.error().isOnlyAnEvent() || texts.saysThatWorkFailed(step.error().span())) {
+                return false;
+            }
+            if (step.suspects().isEmpty()) {
+                return true;
+            }
+        }
     }
 
     private void blame(Failure entry, Outcome verdict, boolean isGuess) {
@@ -246,7 +278,10 @@ final class Cause {
                 continue;
             }
             SpanError error = SpanError.of(tree, texts, origin);
-            if (error.isTimeout() || error.isUnansweredCall() || lacksClientSpan(origin)) {
+            if (error.isTimeout()
+                    || error.isUnansweredCall()
+                    || error.isHangUp()
+                    || lacksClientSpan(origin)) {
                 examined.addAll(tree.downFrom(origin));
                 Set<Integer> running =
                         runningAtEndOf(
@@ -294,7 +329,7 @@ final class Cause {
                                                 - Math.min(
                                                         slackNanos,
                                                         tree.duration(span) / DEADLINE_PART)
-                                || wasCancelled(span))) {
+                                || wasCancelled(span, end))) {
                     running.add(span);
                 }
             }
@@ -302,7 +337,13 @@ final class Cause {
         return running;
     }
 
-    private boolean wasCancelled(int span) {
-        return tree.hasFailed(span) && SpanError.of(tree, texts, span).isCancellation();
+    private boolean wasCancelled(int span, long end) {
+        if (!tree.hasFailed(span)) {
+            return false;
+        }
+        SpanError error = SpanError.of(tree, texts, span);
+        // A connection that closed much earlier did so for another reason.
+        return error.isCancellation()
+                || (error.isHangUp() && end - tree.end(span) < tree.duration(span) / 2);
     }
 }

@@ -139,9 +139,8 @@ public final class DetailsReader {
         TraceCause.Builder error = own.toProto(hint == DetailsHint.ERRORS);
         List<SpanError> above = cause.above(span);
         if (!own.hasText()) {
-            String code = error.getMessage().isEmpty() ? "" : error.getMessage() + ": ";
             ErrorChain.reasonFor(own, above, texts)
-                    .ifPresent(reason -> error.setMessage(SpanError.cut(code + reason)));
+                    .ifPresent(reason -> error.setMessage(SpanError.cut(reason)));
         }
         if (hint == DetailsHint.ERRORS) {
             above.stream()
@@ -199,6 +198,7 @@ public final class DetailsReader {
         if (named != SpanTree.NONE) {
             request.setOperation(texts.operation(named)).setOperationServiceName(service(named));
         }
+        request.setBackground(texts.isBackground(tree.trace()));
         request.setIncomplete(hint != DetailsHint.CAUSE && !tree.isComplete());
         // Thresholds belong to spans, and a trace shows an error if any failed span was kept.
         double count =

@@ -46,10 +46,14 @@ final class ErrorChain {
         return byText.size() < 2 ? List.of() : List.copyOf(byText.values()).reversed();
     }
 
-    /** For an error that has only a code, the nearest message above it in the same service. */
+    /**
+     * For an error that has only a code, the nearest message above it in the same service. That of
+     * a bug is about something else.
+     */
     static Optional<String> reasonFor(SpanError bare, List<SpanError> above, SpanTexts texts) {
         return above.stream()
                 .takeWhile(error -> texts.service(error.span()).equals(texts.service(bare.span())))
+                .filter(error -> !error.isBug() || error.repeats(bare))
                 .filter(error -> error.hasException() || texts.httpStatus(error.span()) == 0)
                 .filter(
                         error ->

@@ -26,8 +26,15 @@ public record ErrorKey(
     /** Stands for the rare messages of an operation that has very many. */
     public static final String OTHER_MESSAGES = "(other messages)";
 
+    /** The one key of all requests that were refused because they match no route. */
+    public static final ErrorKey WITHOUT_ROUTE =
+            new ErrorKey("", "", "", "", "", "Requests without a route");
+
     /** The key of an error that was read for {@link DetailsHint#ERRORS}. */
     public static ErrorKey of(TraceCause error) {
+        if (error.getLacksRoute()) {
+            return WITHOUT_ROUTE;
+        }
         return new ErrorKey(
                 error.getServiceName(),
                 error.getName(),

@@ -16,7 +16,9 @@ public enum Outcome {
     /** The request went well despite its errors. */
     HANDLED,
     /** The trace does not say whether its errors did harm. */
-    UNDECIDED;
+    UNDECIDED,
+    /** The trace has errors, but is no request; see {@link Background}. It may have a cause. */
+    BACKGROUND;
 
     /** As in answers; "" for {@link #NO_ERRORS}. */
     public String word() {

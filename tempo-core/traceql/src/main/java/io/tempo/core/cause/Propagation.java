@@ -2,6 +2,7 @@ package io.tempo.core.cause;
 
 import static io.tempo.core.cause.SpanTree.NONE;
 
+import io.tempo.core.model.Conventions;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.ArrayList;
@@ -33,7 +34,8 @@ import java.util.stream.Stream;
  *       a refusal, any further call is enough.
  * </ul>
  *
- * <p>Going on is no recovery if a span above then fails without a reason of its own.
+ * <p>Going on is no recovery if a span above then fails without a reason of its own. A span that
+ * has a reason of its own passes on only an error that {@linkplain #fits fits} it.
  */
 final class Propagation {
 
@@ -49,6 +51,9 @@ final class Propagation {
     /** Parallel calls that end within this time have failed together. */
     private static final long TOGETHER_NANOS = 5_000_000;
 
+    /** Bounds the work for a deep trace with many errors. */
+    static final int MAX_DEPTH = 200;
+
     private final SpanTree tree;
     private final SpanTexts texts;
     private final Map<Integer, Failure> failures = new HashMap<>();
@@ -58,8 +63,14 @@ final class Propagation {
      */
     private final Map<Integer, Failure> passedOver = new HashMap<>();
 
+    /** Origins whose errors do not fit that of a span above, but may still have caused it. */
+    private final Set<Integer> doubtful = new HashSet<>();
+
     /** The spans that call another process, or have such a span below them. */
     private final Set<Integer> calling = new HashSet<>();
+
+    /** The last successful consumer of each message; null until it is needed. */
+    private Map<Call, Integer> attempts;
 
     /**
      * An error as it leaves a span.
@@ -77,7 +88,13 @@ final class Propagation {
             List<Failure> suspects,
             boolean uncertain) {}
 
-    private record Call(String service, String name, String peer, String path, String statement) {}
+    private record Call(
+            String service,
+            String name,
+            String peer,
+            String path,
+            String statement,
+            String message) {}
 
     Propagation(SpanTree tree, SpanTexts texts) {
         this.tree = tree;
@@ -98,6 +115,35 @@ final class Propagation {
     /** The error that leaves a span. */
     Optional<Failure> failureOf(int span) {
         return Optional.ofNullable(failures.get(span));
+    }
+
+    Set<Integer> doubtful() {
+        return doubtful;
+    }
+
+    /** Whether the message of a consumer was processed well later, anywhere in the trace. */
+    boolean succeededLater(int consumer) {
+        if (attempts == null) {
+            attempts = new HashMap<>();
+            for (int span : tree.spans()) {
+                if (tree.is(span, SpanKind.CONSUMER)
+                        && !failures.containsKey(span)
+                        && !passedOver(span)) {
+                    attempts.put(callOf(span), span);
+                }
+            }
+        }
+        Call call = callOf(consumer);
+        Integer last = tree.is(consumer, SpanKind.CONSUMER) ? attempts.get(call) : null;
+        if (last == null) {
+            return false;
+        }
+        int above = tree.parent(last);
+        for (int depth = 0; above != NONE && above != consumer && depth < MAX_DEPTH; depth++) {
+            above = tree.parent(above);
+        }
+        return above == consumer
+                || (!texts.messageId(consumer).isEmpty() && tree.beganAfter(last, consumer));
     }
 
     /** Whether a span went on after an error, and reports neither success nor failure. */
@@ -156,6 +202,9 @@ final class Propagation {
         suspects.removeIf(
                 child ->
                         wasHandled(child, own, child.error().isRefusal() ? lastAttempt : lastCall));
+        if (tree.hasFailed(span)) {
+            keepFitting(suspects, own);
+        }
         if (!suspects.isEmpty() && !gaveUpOn(suspects.getFirst(), own)) {
             Failure blamed = suspects.getFirst();
             passOn(
@@ -171,6 +220,55 @@ final class Propagation {
         } else if (!onlySendsResponse(own)) {
             failures.put(span, new Failure(span, own, own, List.of(), false));
         }
+    }
+
+    private void keepFitting(List<Failure> suspects, SpanError own) {
+        if (own.isRefusal()) {
+            suspects.sort(Comparator.comparing(child -> !child.error().isRefusal()));
+        } else if ((own.hasException() || hasOwnMessage(own)) && !tree.isOutgoing(own.span())) {
+            suspects.removeIf(child -> !fits(child, own));
+            if (suspects.stream().anyMatch(child -> repeats(own, child))) {
+                suspects.sort(Comparator.comparing(child -> !repeats(own, child)));
+            }
+        }
+    }
+
+    /**
+     * Whether the error of a child can explain a span's own text. Exceptions often wrap others in
+     * new words, so it can, unless callers expect it, or the span waited for another call beside
+     * it.
+     */
+    private boolean fits(Failure child, SpanError own) {
+        if (repeats(own, child) || (own.isTimeout() && !child.error().isRefusal())) {
+            return true;
+        }
+        int call = child.error().span();
+        long lastBeside = endOfSuccessBeside(call, tree.end(own.span()));
+        boolean isParallel = lastBeside != Long.MIN_VALUE;
+        boolean isRefusal = child.error().isRefusal();
+        boolean fits =
+                isParallel
+                        ? !isRefusal
+                                && !own.isBug()
+                                && lastBeside <= tree.end(call) + TOGETHER_NANOS
+                        : !child.error().isNotFound();
+        if (!fits && !(isParallel && isRefusal)) {
+            doubtful.add(child.origin().span());
+        }
+        return fits;
+    }
+
+    /** The last end, up to a time, of the calls that ran beside one and succeeded. */
+    private long endOfSuccessBeside(int call, long until) {
+        int[] siblings = tree.children(tree.parent(call));
+        return siblings.length > MAX_DEPTH
+                ? Long.MIN_VALUE
+                : Arrays.stream(siblings)
+                        .filter(other -> calling.contains(other) && !failures.containsKey(other))
+                        .filter(other -> tree.overlap(other, call) && tree.end(other) <= until)
+                        .mapToLong(tree::end)
+                        .max()
+                        .orElse(Long.MIN_VALUE);
     }
 
     private void passOn(SpanError own, List<Failure> suspects, boolean isGuess) {
@@ -262,7 +360,11 @@ final class Propagation {
                         && (!origin.hasText()
                                 || (origin.isTimeout()
                                         && !texts.grpcStatus(child.span()).isEmpty()));
+        long silence = tree.end(own.span()) - tree.end(child.span());
         return origin.isCancellation()
+                || (origin.isHangUp()
+                        && !repeats(own, child)
+                        && silence < tree.duration(child.span()) / 2)
                 || (own.isUnansweredCall()
                         && (onlyNoticed
                                 || tree.duration(child.span()) > tree.duration(own.span())));
@@ -283,8 +385,8 @@ final class Propagation {
 
     /**
      * The failures of siblings, without those whose call succeeded later. The most likely cause is
-     * first: one that was not cancelled, that is admitted, and that ended last, or else the one
-     * that brought it down.
+     * first: one that was not cancelled, nor refused, that is admitted, and that ended last, or
+     * else the one that brought it down.
      */
     List<Failure> notRetried(int[] siblings) {
         List<Failure> failed = new ArrayList<>();
@@ -294,13 +396,7 @@ final class Propagation {
         Map<Call, Integer> lastSuccess = new HashMap<>();
         for (int i = siblings.length - 1; i >= 0; i--) {
             int span = siblings[i];
-            Call call =
-                    new Call(
-                            texts.service(span),
-                            texts.name(span),
-                            texts.peer(span),
-                            texts.path(span),
-                            texts.statement(span));
+            Call call = callOf(span);
             Integer success = lastSuccess.get(call);
             if (!failures.containsKey(span)) {
                 lastSuccess.putIfAbsent(call, span);
@@ -310,6 +406,7 @@ final class Propagation {
         }
         failed.sort(
                 Comparator.comparing((Failure one) -> one.error().isCancellation())
+                        .thenComparing(one -> one.error().isRefusal())
                         .thenComparing(one -> !tree.hasFailed(one.span()))
                         .thenComparingLong(one -> -tree.end(one.span())));
         int first = 0;
@@ -322,6 +419,36 @@ final class Propagation {
             failed.addFirst(failed.remove(first));
         }
         return failed;
+    }
+
+    private Call callOf(int span) {
+        return new Call(
+                texts.service(span),
+                texts.name(span),
+                texts.peer(span),
+                texts.path(span),
+                texts.statement(span),
+                tree.isOutgoing(span) ? "" : messageOf(span));
+    }
+
+    /**
+     * The consumers below a producer have its message, but those of a batch each have their own.
+     */
+    private String messageOf(int span) {
+        String id = texts.messageId(span);
+        int parent = tree.parent(span);
+        if (!id.isEmpty()
+                || !tree.is(span, SpanKind.CONSUMER)
+                || parent == NONE
+                || tree.is(parent, SpanKind.PRODUCER)) {
+            return id;
+        }
+        String mark = texts.messageMark(span);
+        boolean isBatch =
+                tree.is(parent, SpanKind.CONSUMER)
+                        || (texts.service(parent).equals(texts.service(span))
+                                && texts.ofSpan(parent, Conventions.MESSAGING_SYSTEM).isPresent());
+        return mark.isEmpty() && isBatch ? "span " + span : mark;
     }
 
     /** Whether the failure of a call explains that of a parallel one, which did not end sooner. */

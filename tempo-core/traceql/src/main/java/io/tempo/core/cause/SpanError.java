@@ -7,10 +7,12 @@ import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.names.Dependencies;
 import io.tempo.core.names.Masks;
+import io.tempo.core.names.Operations;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -27,6 +29,24 @@ final class SpanError {
     private static final Pattern CLASS_NAME = Pattern.compile("[\\w.$:\\\\]*(Exception|Error)");
     private static final Pattern TIMEOUT =
             Pattern.compile("(?i)time(d ?| |-)?out|deadline|^(504|408)$");
+
+    private static final Pattern HANG_UP =
+            Pattern.compile(
+                    "(?i)(connection|socket|stream|channel)\\W?(\\w+"
+                        + " ){0,3}(closed|reset|abort|terminated|lost)|closed"
+                        + " ?(by|channel|connection)|(side|peer|prematurely) closed|hang"
+                        + " ?up|disconnect|broken"
+                        + " ?pipe|ECONNRESET|EPIPE|\\bEOF|(premature|http)close|RST_STREAM");
+
+    /** Mistakes in a program, whose texts say nothing about a call that came before. */
+    private static final Pattern BUG =
+            Pattern.compile(
+                    "(^|\\.)(Type|Reference|Attribute|Key|Index|Name|NoMethod|ZeroDivision)Error$"
+                        + "|(Null(Pointer|Reference)|ClassCast|IndexOutOf\\w+|Arithmetic)Exception$");
+
+    /** What a server has in the place of a route that it did not find. */
+    private static final Pattern NO_ROUTE =
+            Pattern.compile("(?i)\\P{L}*|.*(not.?found|unknown|unmatched|no.?route).*");
 
     private final SpanTree tree;
     private final SpanTexts texts;
@@ -106,7 +126,7 @@ final class SpanError {
             code = codeField.text();
         } else if (!grpc.isEmpty() && !grpc.equals("OK")) {
             codeField = texts.grpcStatusValue(span);
-            protocol = "gRPC ";
+            protocol = texts.rpcSystem(span) + " ";
             code = grpc;
         } else if (Conventions.isFailedResult(result.text())) {
             codeField = result;
@@ -195,6 +215,48 @@ final class SpanError {
         return mentions(TIMEOUT);
     }
 
+    /** Whether a connection was closed before its response. */
+    boolean isHangUp() {
+        return mentions(HANG_UP);
+    }
+
+    boolean isBug() {
+        return BUG.matcher(type.text()).find();
+    }
+
+    boolean isNotFound() {
+        return code.equals("404") || code.equals("NOT_FOUND");
+    }
+
+    /** Whether only an event says that the span failed: it has no status and no code. */
+    boolean isOnlyAnEvent() {
+        return !tree.hasErrorStatus(span)
+                && code.isEmpty()
+                && !texts.ofSpan(span, List.of(Conventions.ERROR_TYPE)).isPresent();
+    }
+
+    /** Whether a root refused a request that matches none of its routes, as those of robots do. */
+    private boolean lacksRoute() {
+        if (tree.parent(span) != SpanTree.NONE
+                || !tree.is(span, SpanKind.SERVER)
+                || !isRefusal()
+                || texts.httpStatus(span) == 0
+                || Arrays.stream(tree.spans()).anyMatch(tree::isOutgoing)) {
+            return false;
+        }
+        String operation = texts.operation(span);
+        if (!isNotFound() && !code.equals("405")) {
+            // Limits and checks of credentials often come before the routes, and can be an outage.
+            return Operations.isOnlyMethod(operation) && !hasText() && !code.matches("401|408|429");
+        }
+        String path = texts.path(span);
+        return Operations.isOnlyMethod(operation)
+                || NO_ROUTE.matcher(operation.substring(operation.indexOf(' ') + 1)).matches()
+                || (!texts.ofSpan(span, Conventions.ROUTE).isPresent()
+                        && !path.isEmpty()
+                        && texts.name(span).endsWith(path));
+    }
+
     boolean isUnansweredCall() {
         return tree.is(span, SpanKind.CLIENT) && !texts.hasResponse(span);
     }
@@ -219,7 +281,8 @@ final class SpanError {
                         .setExceptionType(cut(type.text()))
                         .setMessage(cut(hasText() ? message.text() : codeText(peer)))
                         .setPeer(cut(peer))
-                        .setCode(cut(code));
+                        .setCode(cut(code))
+                        .setLacksRoute(lacksRoute());
         if (withFilter) {
             error.setMessageField(message.field())
                     .setFilter(filter(outgoing ? texts.host(span) : Value.ABSENT))

@@ -22,12 +22,14 @@ import io.tempo.core.traceql.Static;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -46,6 +48,9 @@ final class SpanTexts {
                             Conventions.DATABASE_SYSTEM,
                             Conventions.DATABASE_NAME,
                             Conventions.ROUTE,
+                            Conventions.RPC_SYSTEM,
+                            Conventions.MESSAGE_ID,
+                            Conventions.PARTITION,
                             Conventions.URL,
                             Conventions.PATH,
                             Conventions.STATEMENT,
@@ -59,10 +64,18 @@ final class SpanTexts {
                     .flatMap(List::stream)
                     .collect(Collectors.toUnmodifiableSet());
 
+    private static final String GRPC = "gRPC";
+
+    private static final Pattern WORK_FAILED =
+            Pattern.compile(
+                    "(?i)((job|task|message|request|workflow|processing)["
+                        + " ._-])?(fail(ed|ure)|error)");
+
     private static final Pattern REASON_KEY = Pattern.compile("(.*[._])?(reason|message|error)");
 
     private final TraceTable table;
     private Texts names;
+    private Background background;
     private Services services;
     private Operations operations;
     private Dependencies dependencies;
@@ -165,9 +178,41 @@ final class SpanTexts {
         return ofSpan(span, Conventions.RPC_STATUS);
     }
 
-    /** The name of the gRPC status; "" if there is none. */
+    /** The name of the gRPC status, or the code of another RPC system; "" if there is none. */
     String grpcStatus(int span) {
-        return Conventions.rpcStatusName(grpcStatusValue(span).text());
+        String code = grpcStatusValue(span).text();
+        return code.isEmpty() || !rpcSystem(span).equals(GRPC)
+                ? code
+                : Conventions.rpcStatusName(code);
+    }
+
+    String rpcSystem(int span) {
+        String system = ofSpan(span, Conventions.RPC_SYSTEM).text();
+        return Conventions.hasGrpcStatuses(system) ? GRPC : system;
+    }
+
+    /** The same for all attempts at one message; "" if the span names none. */
+    String messageId(int span) {
+        String id = ofSpan(span, Conventions.MESSAGE_ID).text();
+        return id.isEmpty() ? "" : ofSpan(span, Conventions.PARTITION).text() + "/" + id;
+    }
+
+    /** What else tells a message from the others of its batch; "" if nothing does. */
+    String messageMark(int span) {
+        int link = table.spanLinkStart()[span];
+        if (link == table.spanLinkStart()[span + 1]) {
+            return ofSpan(span, Conventions.MESSAGE_MARK).text();
+        }
+        StringColumn linked = table.strings(StringField.LINK_SPAN_ID);
+        return HexFormat.of().formatHex(linked.strings().get(linked.ids()[link]))
+                + ofSpan(span, Conventions.MESSAGE_MARK).text();
+    }
+
+    boolean isBackground(int trace) {
+        if (background == null) {
+            background = new Background(table);
+        }
+        return background.isTrace(trace);
     }
 
     /** Whether a span has a response code, other than those that are set when a caller gives up. */
@@ -255,6 +300,12 @@ final class SpanTexts {
                             .toList();
         }
         return first(AttributeScope.EVENT, event, reasonKeys);
+    }
+
+    /** Whether an event is about the span's work as a whole, as "job failed" is. */
+    boolean saysThatWorkFailed(int span) {
+        return IntStream.rangeClosed(firstEvent(span), lastEvent(span))
+                .anyMatch(event -> WORK_FAILED.matcher(eventName(event)).matches());
     }
 
     int firstEvent(int span) {

@@ -30,6 +30,7 @@ final class SpanTree {
     private static final int[] NO_SPANS = {};
     private static final long MILLISECOND = 1_000_000;
 
+    private final int trace;
     private final int from;
     private final long[] ids;
     private final long[] starts;
@@ -45,6 +46,7 @@ final class SpanTree {
     private final IntFunction<SpanOutcome> outcomes;
 
     SpanTree(TraceTable table, int trace) {
+        this.trace = trace;
         from = table.traceSpanStart()[trace];
         int to = table.traceSpanStart()[trace + 1];
         ids = table.numbers(NumberField.SPAN_ID);
@@ -127,6 +129,11 @@ final class SpanTree {
         return lists;
     }
 
+    /** The position of the trace in its table. */
+    int trace() {
+        return trace;
+    }
+
     int[] spans() {
         return spans;
     }
@@ -206,6 +213,15 @@ final class SpanTree {
         // Node.js rounds the start of a span down to milliseconds.
         long latestStart = start % MILLISECOND == 0 ? start + MILLISECOND - 1 : start;
         return span != other && latestStart >= end(other) && end(span) > end(other);
+    }
+
+    /** Whether two spans ran at the same time. */
+    boolean overlap(int span, int other) {
+        return span != other
+                && !beganAfter(span, other)
+                && !beganAfter(other, span)
+                && start(span) < end(other)
+                && start(other) < end(span);
     }
 
     /** Some spans and all below them, parents before their children. */

@@ -72,7 +72,7 @@ public final class Dependencies {
         this.names = names;
         systems = attribute(Conventions.DATABASE_SYSTEM, String::strip);
         databases = attribute(Conventions.DATABASE_NAME, String::strip);
-        statements = attribute(Conventions.STATEMENT, text -> text.isBlank() ? "" : "?");
+        statements = attribute(Conventions.STATEMENT, text -> Statements.isSql(text) ? "sql" : "");
         hosts = attribute(Conventions.HOST, String::strip);
         ports = attribute(Conventions.PORT, String::strip);
         urls = attribute(Conventions.URL, Dependencies::authority);

@@ -58,7 +58,7 @@ public final class NameList {
     }
 
     /** From the positions in a dictionary to the id of what a function makes of their texts. */
-    IntUnaryOperator mapping(ByteStrings dictionary, UnaryOperator<String> function) {
+    public IntUnaryOperator mapping(ByteStrings dictionary, UnaryOperator<String> function) {
         int[] known = new int[dictionary.size()];
         return position -> {
             if (known[position] == 0) {

@@ -1,9 +1,11 @@
 package io.tempo.core.names;
 
+import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.otlp.KeyValues;
 
 import java.util.Arrays;
 import java.util.Collection;
@@ -76,8 +78,14 @@ public final class Services {
         return new StringColumn(ids, names.strings());
     }
 
-    /** The full name for the values of the two attributes, each "" if it is absent. */
-    public static String fullName(String namespace, String name) {
+    /** The full name of the service with these attributes of a resource. */
+    public static String of(List<KeyValue> resource) {
+        return fullName(
+                KeyValues.text(resource, NAMESPACE),
+                KeyValues.text(resource, TraceTable.SERVICE_NAME));
+    }
+
+    private static String fullName(String namespace, String name) {
         return namespace.isEmpty() || name.isEmpty()
                 ? escaped(name)
                 : escaped(namespace) + "/" + escaped(name);

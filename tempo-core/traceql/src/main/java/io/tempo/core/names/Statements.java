@@ -37,7 +37,11 @@ public final class Statements {
     /** The name of a statement; "" if it is not SQL. */
     static String nameOf(String statement) {
         String text = statement.substring(0, Math.min(statement.length(), MAX_READ));
-        return BEGINNING.matcher(text).lookingAt() ? Masks.ofWords(masked(text)) : "";
+        return isSql(text) ? Masks.ofWords(masked(text)) : "";
+    }
+
+    static boolean isSql(String statement) {
+        return BEGINNING.matcher(statement).lookingAt();
     }
 
     /** Whether a name has a statement in it. */

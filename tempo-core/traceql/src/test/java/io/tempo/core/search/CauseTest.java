@@ -340,7 +340,7 @@ class CauseTest {
     @Test
     void theReasonIsShownWhereverItWasRecorded() throws Exception {
         assertThat(messageOf(failed(1, 0, 0, 99, "too long"), get(2, 1, 9, "http://a/", 400)))
-                .isEqualTo("HTTP 400 from a/: too long");
+                .isEqualTo("too long");
         assertThat(
                         messageOf(
                                 failed(1, 0, 0, 9, "pool is empty")
@@ -406,6 +406,140 @@ class CauseTest {
     @Test
     void aSpanThatIsItsOwnParentNamesTheRequest() throws Exception {
         assertThat(detailsOf(span(1, 1, 0, 9)).request().getName()).isEqualTo("span-1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"messaging.message.id", "messaging.kafka.offset", "messaging.message_id", "other"})
+    void onlyTheSameMessageIsARetry(String key) throws Exception {
+        Span.Builder batch = span(1, 0, 0, 400).setKind(SpanKind.SPAN_KIND_CONSUMER);
+        Span.Builder first = consuming(failed(2, 1, 10, 50, "no postcode"), key, "7");
+        assertThat(detailsOf(batch, first, consuming(span(3, 1, 60, 90), key, "8")).outcome())
+                .isEqualTo(Outcome.FAILED);
+        assertThat(detailsOf(batch, first, consuming(span(3, 1, 60, 90), key, "7")).outcome())
+                .isEqualTo(key.equals("other") ? Outcome.FAILED : Outcome.HANDLED);
+    }
+
+    @Test
+    void aLaterAttemptCountsWhereverItHangs() throws Exception {
+        String key = "messaging.message.id";
+        Span.Builder root = span(1, 0, 0, 5).setKind(SpanKind.SPAN_KIND_PRODUCER);
+        Span.Builder call = get(3, 12, 20, "http://mail/", 503).setParentSpanId(id(2));
+        Span.Builder resend = span(4, 2, 21, 25).setKind(SpanKind.SPAN_KIND_PRODUCER);
+        for (Span.Builder attempt : List.of(span(2, 1, 10, 30), failed(2, 1, 10, 30, "retry"))) {
+            consuming(attempt, key, "7");
+            Span.Builder again = consuming(span(5, 4, 60, 90), key, "7");
+            assertThat(detailsOf(root, attempt, call, resend, again).outcome())
+                    .isEqualTo(Outcome.HANDLED);
+            Span.Builder other = consuming(span(5, 4, 60, 90), key, "8");
+            assertThat(detailsOf(root, attempt, call, resend, other).outcome())
+                    .isNotEqualTo(Outcome.HANDLED);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"404, 40", "404, 90", "403, 90", "503, 40", "503, 90"})
+    void aParallelCallDoesNotExplainAnUnrelatedException(int status, long millis) throws Exception {
+        long ms = 1_000_000;
+        TraceDetails details =
+                detailsOf(
+                        failed(1, 0, 0, 100 * ms, "")
+                                .addEvents(exception("TypeError", "name of undefined")),
+                        get(2, ms, 80 * ms, "http://accounts/", 200),
+                        get(3, 2 * ms, millis * ms, "http://avatars/", status));
+        assertThat(details.cause().orElseThrow())
+                .extracting(TraceCause::getName, TraceCause::getMessage)
+                .containsExactly("span-1", "name of undefined");
+        assertThat(details.otherErrors())
+                .extracting(TraceCause::getUncertain)
+                .containsExactly(status == 503);
+    }
+
+    @Test
+    void aFailedCallBeatsARefusedOneThatEndsLater() throws Exception {
+        long ms = 1_000_000;
+        Span.Builder bank = get(2, ms, 20 * ms, "http://bank/", 503);
+        Span.Builder avatar = get(3, ms, 90 * ms, "http://avatars/", 404);
+        assertThat(messageOf(failed(1, 0, 0, 100 * ms, ""), bank, avatar))
+                .isEqualTo("HTTP 503 from bank/");
+        Span.Builder refusing =
+                span(1, 0, 0, 100 * ms).addAttributes(text("http.status_code", "404"));
+        assertThat(messageOf(refusing, bank, avatar)).isEqualTo("HTTP 404 from avatars/");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Connection was closed", "socket hang up", "read ECONNRESET", "Broken pipe"})
+    void aConnectionThatClosesAtATimeoutIsItsConsequence(String text) throws Exception {
+        TraceDetails details =
+                detailsOf(
+                        failed(1, 0, 0, 2700, "The timeout of 2500ms has been exceeded"),
+                        failed(2, 1, 20, 2520, text).setKind(SpanKind.SPAN_KIND_CLIENT),
+                        failed(3, 2, 21, 2510, text).setKind(SpanKind.SPAN_KIND_SERVER),
+                        span(4, 3, 30, 3200).setKind(SpanKind.SPAN_KIND_CLIENT));
+        assertThat(details.cause().orElseThrow())
+                .extracting(TraceCause::getName, TraceCause::getWaitingFor)
+                .containsExactly("span-1", "shop span-4");
+        assertThat(details.otherErrors()).isEmpty();
+        assertThat(messageOf(failed(1, 0, 0, 2700, "timeout"), failed(2, 1, 20, 90, text)))
+                .isEqualTo(text);
+    }
+
+    @Test
+    void theStatusOkSilencesARefusalButNoFailure() throws Exception {
+        Status.Builder ok = Status.newBuilder().setCode(Status.StatusCode.STATUS_CODE_OK);
+        Span.Builder root = span(1, 0, 0, 9).setStatus(ok);
+        assertThat(detailsOf(root.clone().addAttributes(text("http.status_code", "404"))).outcome())
+                .isEqualTo(Outcome.NO_ERRORS);
+        assertThat(detailsOf(root.clone().addAttributes(text("http.status_code", "503"))).outcome())
+                .isEqualTo(Outcome.FAILED);
+        root.addAttributes(text("status", "429")).addAttributes(text("outcome", "CLIENT_ERROR"));
+        assertThat(detailsOf(root).outcome()).isEqualTo(Outcome.REFUSED);
+    }
+
+    @Test
+    void theCodesOfOtherRpcSystemsAreNotThoseOfGrpc() throws Exception {
+        TraceDetails details =
+                detailsOf(
+                        failed(1, 0, 0, 9, "")
+                                .addAttributes(text("rpc.system.name", "jsonrpc"))
+                                .addAttributes(text("rpc.response.status_code", "1")));
+        assertThat(details.outcome()).isEqualTo(Outcome.FAILED);
+        assertThat(details.cause().orElseThrow().getMessage()).isEqualTo("jsonrpc 1");
+    }
+
+    @Test
+    void anEventWithoutAStatusLeavesTheRequestUndecided() throws Exception {
+        Span.Builder root = span(1, 0, 0, 9);
+        root.addEventsBuilder().setName("cache lookup failed");
+        assertThat(detailsOf(root).outcome()).isEqualTo(Outcome.UNDECIDED);
+        Span.Builder consumer =
+                span(1, 0, 0, 9)
+                        .setKind(SpanKind.SPAN_KIND_CONSUMER)
+                        .addEvents(exception("IOError", "no cache"));
+        assertThat(detailsOf(consumer).outcome()).isEqualTo(Outcome.UNDECIDED);
+    }
+
+    @Test
+    void aLoneCallOrConnectionIsBackground() throws Exception {
+        Span.Builder call = failed(1, 0, 0, 9, "refused").setKind(SpanKind.SPAN_KIND_CLIENT);
+        Span.Builder connection = failed(2, 1, 1, 8, "refused").setName("tcp.connect");
+        assertThat(detailsOf(call, connection).outcome()).isEqualTo(Outcome.BACKGROUND);
+        assertThat(detailsOf(call.clone().clearStatus()).request().getBackground()).isTrue();
+        assertThat(detailsOf(call, span(2, 1, 1, 8).setKind(SpanKind.SPAN_KIND_SERVER)).outcome())
+                .isEqualTo(Outcome.FAILED);
+    }
+
+    @Test
+    void aConsumerLastsUntilItsWorkEnds() throws Exception {
+        Span.Builder consumer = span(1, 0, 0, 1).setKind(SpanKind.SPAN_KIND_CONSUMER);
+        assertThat(detailsOf(DetailsHint.CALLS, consumer, span(2, 1, 300, 310)).calls())
+                .extracting(TraceCall::getSelfNanos)
+                .containsExactly(300L, 10L);
+    }
+
+    private static Span.Builder consuming(Span.Builder span, String key, String message) {
+        return span.setName("process")
+                .setKind(SpanKind.SPAN_KIND_CONSUMER)
+                .addAttributes(text(key, message));
     }
 
     private static String messageOf(Span.Builder... spans) throws Exception {

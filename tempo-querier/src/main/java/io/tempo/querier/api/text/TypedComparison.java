@@ -66,7 +66,7 @@ record TypedComparison(String key, String operator, String value) {
         }
         // Micrometer has an attribute of this name, but with other values.
         if (key.equals("outcome")
-                && value.matches("ok|failed|refused|cancelled|handled|undecided")) {
+                && value.matches("ok|failed|refused|cancelled|handled|undecided|background")) {
             return on("trace:outcome");
         }
         return (key.equals("span.kind") ? on("kind") : Optional.<String>empty())
@@ -90,6 +90,14 @@ record TypedComparison(String key, String operator, String value) {
     private String comparison(String fieldText, Field field) {
         String literal = literal(field);
         String plain = fieldText + " " + operator + " " + literal;
+        if (operator.matches("[<>]=?")
+                && type(field) == StaticType.ATTRIBUTE
+                && literal.equals(value)
+                && NUMBER.matcher(value).matches()) {
+            return "(%s || %s =~ %s)"
+                    .formatted(
+                            plain, fieldText, QueryText.string(NumberTexts.regex(operator, value)));
+        }
         if (!operator.matches("!?=") || value.matches("(?s)[\"'`].*|nil")) {
             return plain;
         }

@@ -1,0 +1,82 @@
+package io.tempo.core.cause;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.names.NameList;
+import io.tempo.core.traceql.SpanKind;
+
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import java.util.regex.Pattern;
+
+/**
+ * Tells the traces that are no requests, since nobody asked for them: a lone call or connection, as
+ * when a worker polls its queue or a pool reconnects. A call from a browser or a phone is a
+ * request, also if no server answers it. Allocates nothing for a span. Not thread-safe.
+ */
+public final class Background {
+
+    private static final Pattern CONNECTION =
+            Pattern.compile("(?i)([\\w-]+[. :])?(re)?connect(ion)?|dns[. ]\\w+|tls[. ]handshake");
+
+    /** Resources of browsers and phones have one of these, or one of the languages. */
+    private static final List<String> DEVICE_KEYS =
+            List.of("browser.language", "browser.platform", "device.model.identifier", "device.id");
+
+    private static final List<String> DEVICE_LANGUAGES = List.of("webjs", "swift", "dart");
+
+    private final TraceTable table;
+    private final long[] kinds;
+    private final long[] parentIds;
+    private final int[] names;
+    private final IntUnaryOperator connections;
+    private final IntUnaryOperator devices;
+    private final IntUnaryOperator deviceLanguages;
+
+    public Background(TraceTable table) {
+        this.table = table;
+        NameList list = new NameList();
+        StringColumn sent = table.strings(StringField.SPAN_NAME);
+        kinds = table.numbers(NumberField.SPAN_KIND);
+        parentIds = table.numbers(NumberField.SPAN_PARENT_ID);
+        names = sent.ids();
+        connections =
+                list.mapping(
+                        sent.strings(), name -> CONNECTION.matcher(name).matches() ? name : "");
+        devices = list.attribute(table, AttributeScope.RESOURCE, DEVICE_KEYS, _ -> "device");
+        deviceLanguages =
+                list.attribute(
+                        table,
+                        AttributeScope.RESOURCE,
+                        List.of("telemetry.sdk.language"),
+                        language -> DEVICE_LANGUAGES.contains(language) ? language : "");
+    }
+
+    /**
+     * Whether a trace, by its position in the table, has a root, and only calls and connections of
+     * one process. One library often wraps another, so these may be several.
+     */
+    public boolean isTrace(int trace) {
+        int first = table.traceSpanStart()[trace];
+        int[] resources = table.spanResource();
+        boolean hasRoot = false;
+        for (int span = first; span < table.traceSpanStart()[trace + 1]; span++) {
+            if (resources[span] != resources[first] || !isCallOrConnection(span)) {
+                return false;
+            }
+            hasRoot |= parentIds[span] == 0;
+        }
+        return hasRoot
+                && devices.applyAsInt(resources[first]) == NameList.NONE
+                && deviceLanguages.applyAsInt(resources[first]) == NameList.NONE;
+    }
+
+    private boolean isCallOrConnection(int span) {
+        return kinds[span] == SpanKind.CLIENT.code()
+                || (kinds[span] != SpanKind.SERVER.code()
+                        && connections.applyAsInt(names[span]) != NameList.NONE);
+    }
+}

@@ -1,0 +1,74 @@
+package io.tempo.querier.diagnosis;
+
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+
+import io.tempo.core.tempopb.TraceCall;
+import io.tempo.core.tempopb.TraceCause;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/** Warns of span names with a part that differs from request to request, and is not masked. */
+final class ManyNames {
+
+    private static final int MIN_NAMES = 20;
+    private static final int MAX_WARNINGS = 3;
+
+    /** A large service has many rare operations, but not in this share of its traces. */
+    private static final double MIN_SHARE = 0.25;
+
+    /** A name that is in no more traces is too rare for any comparison. */
+    private static final int RARE = 2;
+
+    private ManyNames() {}
+
+    static List<String> warnings(Collection<WeightedTrace> traces, UnaryOperator<String> shown) {
+        Map<String, Multiset<String>> names = new TreeMap<>();
+        Multiset<String> requests = HashMultiset.create();
+        for (WeightedTrace one : traces) {
+            if (one.trace().details().cause().filter(TraceCause::getLacksRoute).isPresent()) {
+                continue;
+            }
+            one.trace().details().calls().stream()
+                    .collect(
+                            Collectors.groupingBy(
+                                    TraceCall::getServiceName,
+                                    Collectors.mapping(TraceCall::getName, Collectors.toSet())))
+                    .forEach(
+                            (service, own) -> {
+                                requests.add(service);
+                                names.computeIfAbsent(service, _ -> HashMultiset.create())
+                                        .addAll(own);
+                            });
+        }
+        return names.entrySet().stream()
+                .filter(
+                        one ->
+                                rare(one.getValue()).size()
+                                        >= Math.max(
+                                                MIN_NAMES,
+                                                MIN_SHARE * requests.count(one.getKey())))
+                .limit(MAX_WARNINGS)
+                .map(one -> text(shown.apply(one.getKey()), rare(one.getValue())))
+                .toList();
+    }
+
+    private static List<String> rare(Multiset<String> names) {
+        return names.elementSet().stream()
+                .filter(name -> names.count(name) <= RARE)
+                .sorted()
+                .toList();
+    }
+
+    private static String text(String service, List<String> rare) {
+        return ("%s has too many different span names: %d occur only once or twice, such as \"%s\"."
+                        + " Their errors are not grouped, and their changes are not found. Move the"
+                        + " part that varies into an attribute.")
+                .formatted(service, rare.size(), rare.get(rare.size() / 2));
+    }
+}
