@@ -1,5 +1,5 @@
 import { textOf } from '../../main/ui/api/values';
-import { amount, axisTime, duration, time, zoneOffset } from '../../main/ui/parts/format';
+import { amount, axisTime, duration, roundTimes, time, zoneOffset } from '../../main/ui/parts/format';
 import { currentSettings, prefer } from '../../main/ui/state/settings';
 import { prettyPrint } from '../../main/ui/trace/prettyPrint';
 import { equal, test } from './testing';
@@ -18,6 +18,18 @@ test('times are those of the zone that is preferred', () => {
   equal([time(NOON), zoneOffset(NOON)], ['2020-02-01 17:35:07', 19_800_000]);
   prefer({ zone: 'local' });
   equal(time(NOON).slice(-8), new Date(NOON).toTimeString().slice(0, 8));
+  prefer({ zone });
+});
+
+test('the days of an axis have their dates on both sides of a change of clocks', () => {
+  const { zone } = currentSettings();
+  const days = (month: number, day: number) =>
+    roundTimes(Date.UTC(2026, month, day, 12), Date.UTC(2026, month, day + 4, 12), 4).map(axisTime);
+  prefer({ zone: 'Europe/Berlin' });
+  equal(days(9, 23), ['24 Oct', '25 Oct', '26 Oct', '27 Oct']);
+  equal(days(2, 27), ['28 Mar', '29 Mar', '30 Mar', '31 Mar']);
+  prefer({ zone: 'America/Havana' });
+  equal(days(2, 6), ['7 Mar', '8 Mar', '9 Mar', '10 Mar']);
   prefer({ zone });
 });
 

@@ -1,16 +1,16 @@
-import { releasesIn } from '../../main/ui/api/releases';
+import { placeIn, releasesIn } from '../../main/ui/api/releases';
 import { changeIn, type Step } from '../../main/ui/views/explore/trend';
 import { equal, test } from './testing';
 
 const HOUR = { start: 0, end: 3600 };
 
 /** The change in an hour of steps that are steady but for what `differing` returns for a minute. */
-function change(differing: (minute: number) => Partial<Step> | false): string | undefined {
+function change(differing: (minute: number) => Partial<Step> | false, present?: number): string | undefined {
   const steps = Array.from({ length: 60 }, (_, minute): [number, Step] => [
     60_000 * (minute + 1),
     { rate: 2, failing: 0, p50: 0.01, p95: 0.02 + 0.002 * (minute % 5), ...differing(minute) },
   ]);
-  return changeIn(new Map(steps), HOUR, 60)?.text;
+  return changeIn(new Map(steps), HOUR, 60, present)?.text;
 }
 
 test('a lasting change is reported, and one bad minute is not', () => {
@@ -29,6 +29,22 @@ test('a lasting change is reported, and one bad minute is not', () => {
   equal(
     change((minute) => minute >= 45 && { rate: 0, p50: 0, p95: 0 }),
     'rate 2/s → 0/s',
+  );
+});
+
+test('work that still runs is not missing', () => {
+  const jobs = (minute: number) => (minute < 48 ? { p50: 700, p95: 720 } : { rate: 0, p50: 0, p95: 0 });
+  equal(change(jobs, 3_600_000), undefined);
+  equal(change(jobs, 7_200_000), 'rate 2/s → 0/s');
+});
+
+test('releases are those of the place that a query asks for', () => {
+  equal(
+    placeIn(
+      '{ resource.service.name = "a" && resource.env = "prod" && .k8s.cluster.name != "b" && .user = 1 && status = error' +
+        ' && (resource.region = "eu" || resource.region = "us") && resource.service.version = "2" }',
+    ),
+    ['resource.env = "prod"', '.k8s.cluster.name != "b"', '(resource.region = "eu" || resource.region = "us")'],
   );
 });
 

@@ -20,9 +20,22 @@ export interface ErrorOrigin {
 /** What the server concludes about the errors of a trace. */
 export interface Diagnosis {
   /** Present only if the trace has errors. */
-  outcome?: 'failed' | 'refused' | 'cancelled' | 'handled' | 'undecided';
-  /** The top span if the root is missing; the path and route if the name is only a method; the weight of a sampled trace. */
-  request?: { serviceName?: string; name?: string; path?: string; operation?: string; adjustedCount?: number };
+  outcome?: 'failed' | 'refused' | 'cancelled' | 'handled' | 'undecided' | 'background';
+  request?: {
+    /** Of the top span, if the root is missing. */
+    serviceName?: string;
+    name?: string;
+    /** Of the root, if they differ from what was sent. */
+    rootService?: string;
+    rootOperation?: string;
+    /** The path, and the route in another service, if the name is only a method. */
+    path?: string;
+    operation?: string;
+    /** The weight of a sampled trace. */
+    adjustedCount?: number;
+    /** Whether the trace is only a call or a connection, which nobody asked for. */
+    background?: boolean;
+  };
   /** Present only if the request failed, was refused or was cancelled. */
   cause?: ErrorOrigin;
   /** The first few other origins. */

@@ -35,6 +35,10 @@ export interface ErrorGroup {
   handled: number;
   undecided: number;
   cancelled: number;
+  /** Traces with it that are no requests. */
+  background: number;
+  /** Whether it has only those, or stands for the refusals without a route. */
+  noise: boolean;
   /** Against the time before. */
   trend: 'new' | 'growing' | '';
   /** Requests in each step. */
@@ -54,12 +58,14 @@ export interface ErrorGroups {
   handledRequests: number;
   undecidedRequests: number;
   cancelledRequests: number;
+  /** Lone calls and connections with errors. */
+  backgroundTraces: number;
   /** Those that are in no group because the span in which their error began has not arrived. */
   incompleteRequests: number;
   sample: Sample;
   omittedGroups: number;
   warnings: string[];
-  /** New and growing ones first, then those that fail requests. */
+  /** New and growing ones first, then those that fail requests; noise last. */
   groups: ErrorGroup[];
 }
 

@@ -7,6 +7,8 @@ export interface MapNode {
   name: string;
   requests: number;
   failed: number;
+  /** Of a service, selects its spans. */
+  condition?: string;
 }
 
 /** The calls from one node to another, by their ids. */

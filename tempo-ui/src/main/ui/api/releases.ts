@@ -1,3 +1,5 @@
+import { conditionText, filterOf } from '../query/conditions';
+import { wordsOf } from '../query/tokens';
 import type { Range } from '../state/range';
 import { labelOf, occupied, seriesOf, stepOf, type Series } from './metrics';
 
@@ -14,9 +16,21 @@ export interface Release {
 export const SERVICE = 'resource.service.name';
 export const VERSION = 'resource.service.version';
 
-/** The releases of all services in a range, the newest first. */
-export async function releasesOf(range: Range, signal: AbortSignal): Promise<Release[]> {
-  const query = `{ ${VERSION} != nil } | count_over_time() by (${SERVICE}, ${VERSION}) with (exemplars=false, sample=true)`;
+/** Fields that say where services run. */
+const PLACE = /^resource\.(?!service\.(name|version)$)|^\.(.*[._])?(environment|env|namespace|cluster|region|zone)\b/;
+
+/** The conditions of a query that select an environment, a cluster or the like, whose releases have their own times. */
+export function placeIn(query: string): string[] {
+  return (filterOf(query) ?? []).map(conditionText).filter((condition) => {
+    const fields = wordsOf(condition).filter(({ kind }) => kind === 'word');
+    return fields.length > 0 && fields.every(({ text }) => PLACE.test(text));
+  });
+}
+
+/** The releases of all services in a range and a {@link placeIn place}, the newest first. */
+export async function releasesOf(range: Range, place: string[], signal: AbortSignal): Promise<Release[]> {
+  const spans = [`${VERSION} != nil`, ...place].join(' && ');
+  const query = `{ ${spans} } | count_over_time() by (${SERVICE}, ${VERSION}) with (exemplars=false, sample=true)`;
   return releasesIn((await seriesOf(query, range, signal)).series ?? [], range);
 }
 

@@ -30,11 +30,15 @@ export interface FoundTrace extends Diagnosis {
 export const NO_ROOT = '<root span not yet received>';
 
 /** What a trace is called. The top span stands for a missing root. */
-export function requestOf({ rootServiceName, rootTraceName, request }: FoundTrace): { service: string; name: string } {
+export function requestOf({
+  rootServiceName,
+  rootTraceName,
+  request,
+}: Pick<FoundTrace, 'rootServiceName' | 'rootTraceName' | 'request'>): { service: string; name: string } {
   const [service = '', name] =
     request?.name || rootServiceName === NO_ROOT
       ? [request?.serviceName, request?.name]
-      : [rootServiceName, rootTraceName];
+      : [request?.rootService ?? rootServiceName, request?.rootOperation ?? rootTraceName];
   return {
     service,
     name:

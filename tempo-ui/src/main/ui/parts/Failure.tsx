@@ -34,9 +34,14 @@ export function Failure({ origin, label }: { origin: ErrorOrigin; label?: string
 export function outcomeLabel({ outcome }: Diagnosis): string | undefined {
   return (
     outcome &&
-    { failed: undefined, refused: 'Refused', cancelled: 'Cancelled', handled: 'Handled', undecided: 'Effect unknown' }[
-      outcome
-    ]
+    {
+      failed: undefined,
+      refused: 'Refused',
+      cancelled: 'Cancelled',
+      handled: 'Handled',
+      undecided: 'Effect unknown',
+      background: 'In the background',
+    }[outcome]
   );
 }
 

@@ -1,4 +1,4 @@
-import { releasesOf, type Release } from '../api/releases';
+import { placeIn, releasesOf, type Release } from '../api/releases';
 import { visible } from '../api/values';
 import { useAnswer, type Answer } from '../state/answer';
 import type { Range } from '../state/range';
@@ -19,9 +19,10 @@ const LONGEST_MARKED = 6 * 3600;
  */
 export function useReleases(range: Range | undefined, needed = false): Answer<Release[] | undefined> {
   const wanted = range && (needed || range.end - range.start <= LONGEST_MARKED);
+  const place = placeIn(currentView().q ?? '');
   return useAnswer(
-    async (signal) => (wanted ? releasesOf(range, signal) : undefined),
-    [wanted, range?.start, range?.end, currentView().tenant],
+    async (signal) => (wanted ? releasesOf(range, place, signal) : undefined),
+    [wanted, range?.start, range?.end, place.join(), currentView().tenant],
   );
 }
 

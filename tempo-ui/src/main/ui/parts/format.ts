@@ -104,11 +104,11 @@ export function timeRange(from: number, to: number): string {
   return `${time(from)} – ${firstDay === lastDay ? '' : `${lastDay} `}${dateText(new Date(to), 'clock')}`;
 }
 
-/** A tick label on a time axis: the time of day, or the date at midnight. */
+/** A tick label on a time axis: the time of day, or the date where a day begins. */
 export function axisTime(millis: number): string {
   const date = new Date(millis);
   const clock = dateText(date, 'clock').replace(/:00$/, '');
-  return clock === '00:00' ? dateText(date, 'shortDay') : clock;
+  return dateText(new Date(millis - 1), 'day') !== dateText(date, 'day') ? dateText(date, 'shortDay') : clock;
 }
 
 export function count(number: number, one: string, many = `${one}s`): string {
@@ -137,12 +137,24 @@ const SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 
 /** Round tick times between two bounds, in unix milliseconds; the count is approximate. */
 export function roundTimes(from: number, to: number, about: number): number[] {
   const step = 1000 * (SECONDS.find((seconds) => seconds * 1000 * about >= to - from) ?? 86400);
-  const shift = -zoneOffset(to);
+  const offset = zoneOffset(from);
   const times: number[] = [];
-  for (let at = Math.ceil((from - shift) / step) * step + shift; at <= to && times.length < 50; at += step) {
+  for (let local = Math.ceil((from + offset) / step) * step; times.length < 50; local += step) {
+    // Steps of up to an hour stay round when the clocks change.
+    const at = step > 3_600_000 ? instantOf(local, offset) : local - offset;
+    if (at > to) {
+      break;
+    }
     times.push(at);
   }
   return times;
+}
+
+/** When the clocks of the preferred zone show a time; if they skip it, when they do so. */
+function instantOf(local: number, nearOffset: number): number {
+  const first = local - zoneOffset(local - nearOffset);
+  const second = local - zoneOffset(first);
+  return second + zoneOffset(second) === local ? second : Math.max(first, second);
 }
 
 const COMPACT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });

@@ -11,6 +11,18 @@ export interface Condition {
 export const FAILED: Condition = { field: 'span:outcome', operator: '=', value: '"failed"' };
 export const TRACE_FAILED: Condition = { ...FAILED, field: 'trace:outcome' };
 
+/** The server's names: a service with its namespace, and an operation without what varies between requests. */
+export const FULL_SERVICE = 'span:service';
+export const OPERATION = 'span:operation';
+
+/** Selects the spans of an operation that the server has named. A service may be named with its namespace. */
+export function operationConditions(service: string, operation: string): Condition[] {
+  const named = (field: string, text: string) => ({ field, operator: '=', value: JSON.stringify(text) });
+  const plain = named('resource.service.name', service);
+  const either = `(${conditionText(named(FULL_SERVICE, service))} || ${conditionText(plain)})`;
+  return [service.includes('/') ? { field: '', operator: '', value: either } : plain, named(OPERATION, operation)];
+}
+
 /** Whether a condition asks for spans with errors, by their outcome or by their status. */
 export function isFailure(condition: Condition): boolean {
   return [conditionText(FAILED), 'status = error'].includes(conditionText(condition));

@@ -4,8 +4,8 @@ import { conditionsOf, narrowed } from './conditions';
 import { stagesOf } from './stages';
 import { tokenize } from './tokens';
 
-/** Requests are the entry spans of services, and the roots of traces. */
-export const REQUESTS = 'kind = server || kind = consumer || nestedSetParent < 0';
+/** Requests are the entry spans of services, and the roots of traces unless they are calls. */
+export const REQUESTS = 'kind = server || kind = consumer || (nestedSetParent < 0 && kind != client)';
 
 /** The span filter of a query: the part before its metrics stage or hints. */
 export function selecting(query: string): string {
@@ -36,8 +36,9 @@ export function inTracesOf(query: string, expression: string): string {
 /** Whether a query leaves open which of a service's spans are meant. */
 export function leavesSpansOpen(query: string): boolean {
   return (
-    conditionsOf(selecting(query))?.every(({ field }) => /^(resource\.|status$|span:outcome$|duration$)/.test(field)) ??
-    false
+    conditionsOf(selecting(query))?.every(({ field }) =>
+      /^(resource\.|span:service$|status$|span:outcome$|duration$)/.test(field),
+    ) ?? false
   );
 }
 

@@ -1,7 +1,6 @@
 import type { CallNode, Changes, Sides } from '../../api/changes';
 import { valuesOf } from '../../api/metrics';
-import { SERVICE } from '../../api/releases';
-import { conditionsOf, conditionText, type Condition } from '../../query/conditions';
+import { conditionsOf, conditionText, operationConditions, type Condition } from '../../query/conditions';
 import { inTracesOf } from '../../query/spanFilters';
 import { wordsOf } from '../../query/tokens';
 import { comparisonOf, type Comparison, type Difference } from './differences';
@@ -55,13 +54,9 @@ function operationsOf({ findings, tree }: Changes): Operation[] {
   const operations = new Map<string, Operation>();
   const add = ({ service, operation: name, current, baseline }: CallNode, filter = '') => {
     const key = `${service}\n${name}`;
-    const named = [
-      [SERVICE, service],
-      ['name', name],
-    ].map(([field, text]) => ({ field: field!, operator: '=', value: JSON.stringify(text) }));
     if (current && baseline && !operations.has(key)) {
       const own = conditionsOf(filter)?.filter(({ field }) => field !== 'status');
-      operations.set(key, { service, name, conditions: own?.length ? own : named });
+      operations.set(key, { service, name, conditions: own?.length ? own : operationConditions(service, name) });
     }
   };
   // Beside a real change, the attributes of what is always so would be a false lead.

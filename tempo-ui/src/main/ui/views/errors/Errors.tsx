@@ -47,6 +47,7 @@ export function Errors() {
                 ` · ${about}${value.undecidedRequests.toLocaleString('en')} with errors of unknown effect`}
               {value.handledRequests > 0 &&
                 ` · ${about}${value.handledRequests.toLocaleString('en')} had only handled errors`}
+              {value.backgroundTraces > 0 && ` · ${about}${count(value.backgroundTraces, 'call')} in the background`}
               {value.incompleteRequests > 0 &&
                 ` · ${value.incompleteRequests.toLocaleString('en')} lack the span of their cause`}
               {` · ${about && 'at least '}${count(value.groups.length + value.omittedGroups, 'kind')} of error`}
@@ -79,9 +80,10 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
     cancelled: group.cancelled,
     'of unknown effect': group.undecided,
     handled: group.handled,
+    'in the background': group.background,
   };
   return (
-    <li class={group.trend || group.handled < group.requests ? '' : 'handled'}>
+    <li class={group.trend || (group.handled < group.requests && !group.noise) ? '' : 'handled'}>
       <div class="about">
         <h2>
           {group.trend && (
@@ -95,7 +97,8 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
           </a>
         </h2>
         <p>
-          <Service name={group.service || 'unnamed'} /> {visible(withPeer(group.operation, group.peer, group.message))}
+          {(group.service || group.operation) && <Service name={group.service || 'unnamed'} />}{' '}
+          {visible(withPeer(group.operation, group.peer, group.message))}
           {group.waitingFor && `, while waiting for ${visible(group.waitingFor)}`}
           <button
             type="button"

@@ -8,7 +8,7 @@ import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
 import { OnlyTheLast, Problem } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
-import { FAILED, narrowed } from '../../query/conditions';
+import { FAILED, FULL_SERVICE, narrowed } from '../../query/conditions';
 import { QueryBar } from '../../query/QueryBar';
 import { alsoWith, fittedSeries, leavesSpansOpen, REQUESTS, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
@@ -53,7 +53,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
     [spans, range, view.tenant],
   );
   const { value: releases } = useReleases(value?.range);
-  const by = view.by ?? (query.includes(SERVICE) ? 'name' : SERVICE);
+  const by = view.by ?? (query.includes(SERVICE) || query.includes(FULL_SERVICE) ? 'name' : SERVICE);
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
   const grouped = useAnswer(
     async (signal) => value && { by, range: value.range, groups: await groupsOf(value.spans, by, value.range, signal) },

@@ -107,7 +107,12 @@ export function GroupTable(props: Props) {
         </thead>
         <tbody>
           {groups.slice(0, all ? undefined : MOST).map((group) => (
-            <Row key={`${group.service} ${group.name}`} {...props} group={group} most={most} />
+            <Row
+              key={`${group.service} ${group.conditions?.at(-1)?.value ?? group.name}`}
+              {...props}
+              group={group}
+              most={most}
+            />
           ))}
         </tbody>
       </table>
@@ -118,7 +123,7 @@ export function GroupTable(props: Props) {
   );
 }
 
-function Row({ view, by, spans, range, group, most }: Props & { group: Group; most: number }) {
+function Row({ view, by, spans, range, groups, group, most }: Props & { group: Group; most: number }) {
   const inside = queryFor(group, selecting(view.q ?? ''));
   const counted = queryFor(group, spans);
   const link = (to: View | undefined | '', title: string, text: string, look?: string) =>
@@ -129,7 +134,12 @@ function Row({ view, by, spans, range, group, most }: Props & { group: Group; mo
     ) : (
       <span class={look}>{text}</span>
     );
-  const name = group.name === undefined ? <em>without</em> : visible(group.name) || <em>empty</em>;
+  // A number that was sent as text has a row of its own.
+  const literal = group.conditions?.at(-1)?.value ?? '';
+  const isTwin =
+    /^"(-?[\d.]+|true|false)"$/.test(literal) &&
+    groups.some((one) => one !== group && one.name === group.name && one.service === group.service);
+  const name = group.name === undefined ? <em>without</em> : visible(isTwin ? literal : group.name) || <em>empty</em>;
   const [p50, p95, p99] = group.quantiles.map((seconds) => amount(seconds, 'seconds')) as [string, string, string];
   const failed = failedText(group.failed, group.spans);
   return (

@@ -2,7 +2,7 @@ import { labelLiteral, labelOf, spansIn, stepOf, type Series } from '../../api/m
 import { SERVICE } from '../../api/releases';
 import { seriesOf, valuesOf } from '../../api/traffic';
 import { textOf } from '../../api/values';
-import { conditionText, FAILED, narrowed, type Condition } from '../../query/conditions';
+import { conditionText, FAILED, FULL_SERVICE, narrowed, OPERATION, type Condition } from '../../query/conditions';
 import { alsoWith } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 import { changeIn, type Change, type Step } from './trend';
@@ -43,18 +43,18 @@ const FEW_VALUES = [SERVICE, 'kind', 'status'];
 
 /** Groups the spans of a range by a field. Operations of different services are different groups. */
 export async function groupsOf(spans: string, by: string, range: Range, signal: AbortSignal): Promise<Group[]> {
-  const fields = by === 'name' ? [SERVICE, by] : [by];
+  const fields = by === 'name' ? [FULL_SERVICE, SERVICE, OPERATION] : by === SERVICE ? [FULL_SERVICE, by] : [by];
   const [byFields, byOutcomeToo] = [fields, [...new Set([...fields, FAILED.field])]].map(
     (list) => `by (${list.join(', ')})`,
   );
   const found = new Map<string, Group>();
   const groupOf = (series: Series) => {
     const values = fields.map((field) => valueOf(series, field));
-    const key = JSON.stringify(values.map(({ text }) => text));
+    const key = JSON.stringify(values.map(({ text, condition }) => condition?.value ?? text));
     const conditions = values.flatMap(({ condition }) => condition ?? []);
     const group = found.get(key) ?? {
       name: values.at(-1)!.text,
-      service: fields[0] === SERVICE ? (values[0]!.text ?? '') : undefined,
+      service: fields[0] === FULL_SERVICE ? (values[1]!.text ?? '') : undefined,
       conditions: conditions.length === fields.length ? conditions : undefined,
       spans: 0,
       failed: 0,
@@ -116,7 +116,30 @@ export async function groupsOf(spans: string, by: string, range: Range, signal: 
       addSteps(series, labelOf(series, 'p') === '0.5' ? 'p50' : 'p95');
     }
   }
-  return largestFirst().map((group) => ({ ...group, change: changeIn(group.steps, range, stepOf(range)) }));
+  const groups = fields[0] === FULL_SERVICE ? withShortNames(largestFirst(), by) : largestFirst();
+  return groups.map((group) => ({ ...group, change: changeIn(group.steps, range, stepOf(range)) }));
+}
+
+/** As in the server's answers, a service has its namespace only if another one shares its name. */
+function withShortNames(groups: Group[], by: string): Group[] {
+  const fullNames = new Map<string | undefined, Set<string | undefined>>();
+  for (const { service, conditions } of groups) {
+    fullNames.set(service, (fullNames.get(service) ?? new Set<string | undefined>()).add(conditions?.[0]?.value));
+  }
+  return groups.map((group) => {
+    const [full, plain, ...rest] = group.conditions ?? [];
+    if (!full || !plain) {
+      return group;
+    }
+    const isShared = fullNames.get(group.service)!.size > 1;
+    const service = isShared ? (JSON.parse(full.value) as string) : group.service;
+    return {
+      ...group,
+      service,
+      name: by === SERVICE ? service : group.name,
+      conditions: [...(isShared ? [full] : []), plain, ...rest],
+    };
+  });
 }
 
 function isFailed(series: Series): boolean {

@@ -28,12 +28,22 @@ const LEAST_SHARE = 0.01;
  *
  * @param steps by their end, in unix milliseconds
  * @param seconds the length of a step
+ * @param present in unix milliseconds
  */
-export function changeIn(steps: Map<number, Step>, range: Range, seconds: number): Change | undefined {
+export function changeIn(
+  steps: Map<number, Step>,
+  range: Range,
+  seconds: number,
+  present = Date.now(),
+): Change | undefined {
   const split = 1000 * latestOf(range).start;
-  const [before, now] = [false, true].map((late) =>
-    [...steps].filter(([end]) => end > split === late).map(([, step]) => step),
-  ) as [Step[], Step[]];
+  const between = (from: number, to: number) =>
+    [...steps].filter(([end]) => end > from && end <= to).map(([, step]) => step);
+  // A span counts where it starts, but is sent when it ends, so the last steps lack the work that still runs.
+  const early = between(-Infinity, split);
+  const usual = quartilesOf(early, 'p95')?.high ?? Math.max(0, ...early.map(({ p95 }) => p95));
+  const complete = usual < seconds ? Infinity : present - 1000 * usual;
+  const [before, now] = [between(-Infinity, Math.min(split, complete)), between(split, complete)];
   const changes: Change[] = [];
   const add = (text: string, isWorse: boolean, size: number) =>
     changes.push({ text, isWorse, weight: isWorse ? 1 + size : size / (1 + size) });

@@ -1,5 +1,4 @@
 import type { Edge, MapNode } from '../../api/map';
-import { SERVICE } from '../../api/releases';
 import { inTracesOf } from '../../query/spanFilters';
 import { linkTo, type View } from '../../state/url';
 
@@ -14,10 +13,10 @@ export function tracesLink({ condition }: Edge, { q = '', since, start, end }: V
 }
 
 /** Explores a service, or the calls to a database or another server. */
-export function exploreLink({ id, kind, name }: MapNode, edges: Edge[], { since, start, end }: View): string {
+export function exploreLink({ id, kind, condition }: MapNode, edges: Edge[], { since, start, end }: View): string {
   const spans =
     kind === 'service'
-      ? `${SERVICE} = ${JSON.stringify(name)}`
+      ? condition
       : edges
           .filter(({ to }) => to === id)
           .map(({ condition }) => `(${condition})`)

@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 
 import { NO_ROOT, requestOf, type FoundTrace } from '../../api/search';
 import { textAt, textOf, visible } from '../../api/values';
@@ -70,6 +71,12 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
   const longest = traces.reduce((most, trace) => Math.max(most, nanosOf(trace)), 1);
   const query = view.q ?? '';
   const { columns } = stagesOf(query);
+  const [unfolded, setUnfolded] = useState(false);
+  // A query may well ask for such calls, and a list that has nothing else shows them.
+  const requests = traces.filter(({ request }) => !request?.background);
+  const folds =
+    !unfolded && requests.length > 0 && (filterOf(query)?.every(({ field }) => field.startsWith('resource.')) ?? false);
+  const shown = folds ? requests : traces;
   return (
     <div
       class={`results${onChoose ? '' : ' fixed'}${traces.every((trace) => isToday(startMillis(trace))) ? '' : ' dated'}`}
@@ -88,7 +95,7 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
         onKeyDown={moveFocus}
         onClick={({ target }) => onOpen?.((target as Element).closest('a')?.getAttribute('href') ?? '')}
       >
-        {traces.map((trace) => (
+        {shown.map((trace) => (
           <li key={trace.traceID}>
             {onChoose && (
               <label class="choose" title="Compare">
@@ -110,6 +117,16 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
           </li>
         ))}
       </ol>
+      {shown.length < traces.length && (
+        <button
+          type="button"
+          class="quiet"
+          title="Lone calls and connections, which nobody asked for"
+          onClick={() => setUnfolded(true)}
+        >
+          {`Show ${count(traces.length - shown.length, 'trace')} of work in the background`}
+        </button>
+      )}
     </div>
   );
 }

@@ -1,5 +1,7 @@
 import { useMemo, useState } from 'preact/hooks';
 
+import type { Diagnosis } from '../../api/cause';
+import { requestOf } from '../../api/search';
 import { visible } from '../../api/values';
 import { count, spanDuration, spanTime } from '../../parts/format';
 import { Copy, Problem, Service } from '../../parts/Parts';
@@ -12,6 +14,7 @@ import { returnToResults } from '../search/lastResults';
 
 interface Props {
   open: OpenTrace;
+  request: Diagnosis['request'];
   errors: number;
   /** Whether the request succeeded despite them. */
   handled: boolean;
@@ -22,10 +25,15 @@ interface Props {
 }
 
 /** The summary of a trace, and the actions on the whole trace. */
-export function TraceHeading({ open, errors, handled, added, genAi, onError }: Props) {
+export function TraceHeading({ open, request, errors, handled, added, genAi, onError }: Props) {
   const view = useView();
   const { trace } = open;
   const first = firstReceived(trace);
+  const { service, name } = requestOf({
+    rootServiceName: serviceOf(trace, first),
+    rootTraceName: nameOf(trace, first),
+    request,
+  });
   const results = {
     q: view.q,
     since: view.since,
@@ -41,7 +49,7 @@ export function TraceHeading({ open, errors, handled, added, genAi, onError }: P
         ← Results
       </a>
       <h1>
-        <Service name={serviceOf(trace, first)} /> {visible(nameOf(trace, first))}
+        <Service name={service} /> {visible(name)}
       </h1>
       <p class="facts">
         <b>{spanDuration(trace.duration)}</b>

@@ -154,6 +154,7 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
       <TraceHeading
         open={open}
         errors={errors.length}
+        request={diagnosis.request}
         handled={diagnosis.outcome === 'handled'}
         added={added}
         genAi={annotations?.genAi}

@@ -59,8 +59,7 @@ final class McpTools {
                         "Finds traces with a TraceQL query. Gives the newest that match, each with"
                                 + " some of the spans that matched, and if it failed with its cause."
                                 + " A trace with errors has an outcome: failed, refused, cancelled,"
-                                + " handled or"
-                                + " undecided.",
+                                + " handled, undecided, or background if it is no request.",
                         McpRange.arguments(
                                 Tool.Argument.required(
                                         QUERY,

@@ -30,6 +30,7 @@ final class CallTree {
 
     private final Map<Operation, CallNode> roots = new LinkedHashMap<>();
     private final SetMultimap<Call, String> callees = HashMultimap.create();
+    private final SetMultimap<Call, String> peers = HashMultimap.create();
     private final Map<String, String> maskedPeers = new HashMap<>();
     private final Set<Operation> requested = new HashSet<>();
     private final RewrittenQueries rewritten;
@@ -41,6 +42,10 @@ final class CallTree {
     CallTree(Traffic current, Traffic baseline) {
         for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
             for (TraceCall entry : request.trace().details().calls()) {
+                if (!entry.getPeer().isEmpty()) {
+                    peers.put(
+                            new Call(entry.getServiceName(), entry.getName(), ""), entry.getPeer());
+                }
                 if (!entry.getCallee().isEmpty()) {
                     Call call = callOf(entry);
                     callees.put(call, entry.getCallee());
@@ -110,6 +115,11 @@ final class CallTree {
     /** A call that no span answers is the same operation as the answered calls of that host. */
     private Operation operationOf(TraceCall entry) {
         Call exact = callOf(entry);
+        Set<String> usual = peers.get(exact);
+        if (usual.size() == 1 && entry.getFailed() > 0) {
+            // Some drivers do not name the database when a statement fails.
+            exact = new Call(exact.service(), exact.name(), usual.iterator().next());
+        }
         Call call = atAnyAddress(exact);
         Set<String> known = callees.get(callees.containsKey(exact) ? exact : call);
         String callee =

@@ -255,20 +255,14 @@ final class ErrorGroup {
         if (!key.message().isEmpty()) {
             return key.message();
         }
-        // Messages that are made from a code differ only in the address and the path, and in the
-        // reason after them.
+        // Messages that are made from a code differ only in the address and the path.
         TraceCause error = occurrences().iterator().next().error();
         String message = error.getMessage();
         int host =
                 error.getMessageField().isEmpty() && !peer.isEmpty()
                         ? message.indexOf(" " + error.getPeer())
                         : -1;
-        int reason = message.indexOf(": ", host);
-        return host < 0
-                ? first
-                : message.substring(0, host + 1)
-                        + peer
-                        + (reason < 0 ? "" : Masks.ofMessage(message.substring(reason)));
+        return host < 0 ? first : message.substring(0, host + 1) + peer;
     }
 
     private <K> List<Map.Entry<K, Double>> mostFrequent(Function<Occurrence, K> value) {

@@ -14,23 +14,32 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A query is named by its statement, which a release may rewrite. Where an operation has lost one
- * statement and gained one with the same verb, the two are compared as one query.
+ * statement and gained one with the same table or verb, the two are compared as one query.
  */
 final class RewrittenQueries {
 
+    private static final Pattern VERB = Pattern.compile("(\\S+)()");
+    private static final Pattern VERB_AND_TABLE =
+            Pattern.compile("(?is)(\\S+)(?:.*?\\s(?:from|into))?\\s([^\\s(]+)");
+
     private final Map<Query, String> successors = new HashMap<>();
-    private final Map<String, String> verbs = new HashMap<>();
 
     private record Query(String service, String statement) {}
 
-    private record Place(String service, String parent, String peer, String verb) {}
+    private record Place(String service, String parent, String peer, String kind) {}
 
     RewrittenQueries(Collection<WeightedTrace> current, Collection<WeightedTrace> baseline) {
-        SetMultimap<Place, Query> now = queriesOf(current);
-        SetMultimap<Place, Query> before = queriesOf(baseline);
+        for (Pattern likeness : List.of(VERB, VERB_AND_TABLE)) {
+            pair(queriesOf(current, likeness), queriesOf(baseline, likeness));
+        }
+    }
+
+    private void pair(SetMultimap<Place, Query> now, SetMultimap<Place, Query> before) {
         Set<Query> remaining = Set.copyOf(now.values());
         for (Place place : before.keySet()) {
             Set<Query> lost = Sets.difference(before.get(place), remaining);
@@ -49,16 +58,18 @@ final class RewrittenQueries {
         return successor == null ? call : call.toBuilder().setName(successor).build();
     }
 
-    private SetMultimap<Place, Query> queriesOf(Collection<WeightedTrace> requests) {
+    private static SetMultimap<Place, Query> queriesOf(
+            Collection<WeightedTrace> requests, Pattern likeness) {
+        Map<String, String> kinds = new HashMap<>();
         SetMultimap<Place, Query> queries = HashMultimap.create();
         for (WeightedTrace request : requests) {
             List<TraceCall> calls = request.trace().details().calls();
             for (TraceCall call : calls) {
-                String verb = verbs.computeIfAbsent(call.getName(), RewrittenQueries::verbOf);
-                if (!verb.isEmpty() && call.getParent() > 0) {
+                String kind = kinds.computeIfAbsent(call.getName(), name -> kindOf(name, likeness));
+                if (!kind.isEmpty() && call.getParent() > 0) {
                     String parent = calls.get(call.getParent() - 1).getName();
                     queries.put(
-                            new Place(call.getServiceName(), parent, call.getPeer(), verb),
+                            new Place(call.getServiceName(), parent, call.getPeer(), kind),
                             new Query(call.getServiceName(), call.getName()));
                 }
             }
@@ -66,7 +77,10 @@ final class RewrittenQueries {
         return queries;
     }
 
-    private static String verbOf(String name) {
-        return Statements.isIn(name) ? name.split(" ", 2)[0].toUpperCase(Locale.ROOT) : "";
+    private static String kindOf(String name, Pattern likeness) {
+        Matcher parts = likeness.matcher(name);
+        return Statements.isIn(name) && parts.lookingAt()
+                ? (parts.group(1) + " " + parts.group(2)).toUpperCase(Locale.ROOT)
+                : "";
     }
 }

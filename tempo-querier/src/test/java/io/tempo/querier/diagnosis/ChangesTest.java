@@ -10,6 +10,7 @@ import io.tempo.querier.diagnosis.SpanSource.Call;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.Collections;
 import java.util.List;
 
 /** Who is blamed, and what is no finding. */
@@ -306,6 +307,111 @@ class ChangesTest {
         }
         assertThat(findings(source))
                 .containsExactly("web | web GET /items?… to <ip>: 20 ms → 200 ms");
+    }
+
+    private static Call query(double millis, String statement) {
+        return client("web", millis)
+                .named("SELECT")
+                .with("db.statement", statement)
+                .with("db.system", "h2");
+    }
+
+    @Test
+    void queriesWithOneNameAreToldApartByTheirStatements() throws Exception {
+        Call carts = query(10, "SELECT * FROM carts WHERE id = 7");
+        assertThat(
+                        findings(
+                                new SpanSource()
+                                        .add(
+                                                BEFORE,
+                                                20,
+                                                server(
+                                                        "web",
+                                                        5,
+                                                        carts,
+                                                        query(10, "SELECT * FROM prices")))
+                                        .add(
+                                                NOW,
+                                                20,
+                                                server(
+                                                        "web",
+                                                        5,
+                                                        carts,
+                                                        query(400, "SELECT * FROM prices")))))
+                .containsExactly("web | web SELECT * FROM prices to h2: 10 ms → 400 ms");
+    }
+
+    @Test
+    void aRewrittenQueryIsComparedWithItsPredecessor() throws Exception {
+        assertThat(
+                        findings(
+                                new SpanSource()
+                                        .add(
+                                                BEFORE,
+                                                20,
+                                                server("web", 5, query(10, "SELECT a FROM prices")))
+                                        .add(
+                                                NOW,
+                                                20,
+                                                server(
+                                                        "web",
+                                                        5,
+                                                        query(400, "SELECT b FROM prices")))))
+                .containsExactly("web | web SELECT b FROM prices to h2: 10 ms → 400 ms");
+    }
+
+    @Test
+    void aBareMethodIsNamedByTheRouteBelowIt() throws Exception {
+        SpanSource source = new SpanSource();
+        for (String route : List.of("/carts/:id", "/health")) {
+            Call handler =
+                    server("web", 5)
+                            .named("handle")
+                            .with("http.route", route)
+                            .with(span -> span.setKind(SpanKind.SPAN_KIND_INTERNAL));
+            source.add(BEFORE, 20, server("web", 10, handler).named("GET"))
+                    .add(
+                            NOW,
+                            20,
+                            server("web", route.equals("/health") ? 10 : 400, handler)
+                                    .named("GET"));
+        }
+        assertThat(findings(source))
+                .containsExactly("web | web GET /carts/:id: 10 ms → 400 ms of self time");
+    }
+
+    @Test
+    void theChangeThatAddsMostTimeIsFirst() throws Exception {
+        Call product = query(25, "SELECT * FROM products");
+        Call[] many = Collections.nCopies(17, product).toArray(Call[]::new);
+        many[16] = client("web", 90).named("POST");
+        assertThat(
+                        findings(
+                                new SpanSource()
+                                        .add(
+                                                BEFORE,
+                                                20,
+                                                server(
+                                                        "web",
+                                                        10,
+                                                        product,
+                                                        client("web", 5).named("POST")))
+                                        .add(NOW, 20, server("web", 100, many))))
+                .first()
+                .asString()
+                .contains("1 → 16 calls");
+    }
+
+    @Test
+    void backgroundWorkIsNoFinding() throws Exception {
+        assertThat(
+                        findings(
+                                new SpanSource()
+                                        .add(BEFORE, 20, server("web", 5))
+                                        .add(NOW, 20, server("web", 5))
+                                        .add(BEFORE, 20, client("worker", 5))
+                                        .add(NOW, 20, client("worker", 500))))
+                .isEmpty();
     }
 
     @Test

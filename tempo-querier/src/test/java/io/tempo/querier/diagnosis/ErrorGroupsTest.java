@@ -58,6 +58,71 @@ class ErrorGroupsTest {
                         });
     }
 
+    private int tracesOf(Group group) {
+        Selection spans = Selection.of(group.query(), 1000, 1100);
+        return source.search(new TraceSource.Search(spans, 99, 1)).traces().size();
+    }
+
+    @Test
+    void valuesInTheNamesOfSpansMakeNoGroups() throws Exception {
+        for (int i = 0; i < 30; i++) {
+            Call query = client("web", 1).named("UPDATE baskets SET paid = 1 WHERE id = " + i);
+            source.add(1000, 1, server("web", 5, query.failing("locked")).failing(""));
+        }
+        assertThat(report().groups())
+                .extracting(Group::operation, this::tracesOf)
+                .containsExactly(tuple("UPDATE baskets SET paid = ? WHERE id = ?", 30));
+        assertThat(report().warnings()).isEmpty();
+    }
+
+    @Test
+    void namesThatStillAllDifferAreAWarning() throws Exception {
+        for (char user = 'a'; user <= 'z'; user++) {
+            source.add(1000, 1, server("web", 5).named("GET /users/" + user).failing("locked"));
+        }
+        assertThat(report().warnings())
+                .singleElement()
+                .asString()
+                .startsWith("web has too many different span names: 26");
+    }
+
+    @Test
+    void aServiceHasItsNamespaceOnlyIfAnotherSharesItsName() throws Exception {
+        source.add(1000, 3, server("shop/api", 5).failing("locked"))
+                .add(1000, 2, server("shop/cart", 5).failing("locked"))
+                .add(1001, 1, server("billing/api", 5));
+        assertThat(report().groups())
+                .extracting(Group::service, this::tracesOf)
+                .containsExactly(tuple("shop/api", 3), tuple("cart", 2));
+    }
+
+    @Test
+    void robotsAndBackgroundWorkAreNoiseAfterTheOutage() throws Exception {
+        Call missing = server("web", 1).with("http.status_code", "404");
+        source.add(1000, 1, server("web", 5).failing("locked"))
+                .add(1000, 2, missing.named("GET /carts/{id}").with("http.route", "/carts/{id}"))
+                .add(1000, 3, missing.named("GET"))
+                .add(1000, 3, missing.named("GET /**").with("http.route", "/**"))
+                .add(1000, 3, missing.named("GET /.env").with("url.path", "/.env"))
+                .add(1000, 4, client("worker", 1).failing("refused"));
+        ErrorReport report = report();
+        assertThat(report.groups())
+                .extracting(Group::message, Group::noise, this::tracesOf)
+                .containsExactly(
+                        tuple("locked", false, 1),
+                        tuple("HTTP 404", false, 2),
+                        tuple("Requests without a route", true, 9),
+                        tuple("refused", true, 4));
+        assertThat(report.failedRequests()).isEqualTo(1);
+        assertThat(report.backgroundTraces()).isEqualTo(4);
+    }
+
+    @Test
+    void aLongJobFailsWhenItEnds() throws Exception {
+        source.add(100, 1, server("loader", 950_000).failing("the volume is full"));
+        assertThat(report().groups()).extracting(Group::lastUnixMs).containsExactly(1_050_000L);
+    }
+
     @Test
     void messagesThatAllDifferEndInOneGroup() throws Exception {
         for (char name = 'a'; name <= 'z'; name++) {
@@ -255,6 +320,6 @@ class ErrorGroupsTest {
     @Test
     void anErrorHasTheTimeOfItsSpanNotOfItsTrace() throws Exception {
         source.add(1000, 1, server("web", 1500, client("web", 1).failing("miss")));
-        assertThat(report().groups().getFirst().firstUnixMs()).isEqualTo(1_001_500);
+        assertThat(report().groups().getFirst().firstUnixMs()).isEqualTo(1_001_501);
     }
 }

@@ -46,7 +46,10 @@ final class SpanSource implements TraceSource {
     private long ids;
     private SpanTable table;
 
-    /** A span whose children run one after the other, after its self time. */
+    /**
+     * A span whose children run one after the other, after its self time. A service may be written
+     * as namespace/name.
+     */
     record Call(
             String service,
             String name,
@@ -131,7 +134,17 @@ final class SpanSource implements TraceSource {
         }
         ResourceSpans.Builder resource = spans.addResourceSpansBuilder();
         KeyValue.Builder service = resource.getResourceBuilder().addAttributesBuilder();
-        service.setKey("service.name").getValueBuilder().setStringValue(call.service());
+        int slash = call.service().indexOf('/');
+        service.setKey("service.name")
+                .getValueBuilder()
+                .setStringValue(call.service().substring(slash + 1));
+        if (slash > 0) {
+            resource.getResourceBuilder()
+                    .addAttributesBuilder()
+                    .setKey("service.namespace")
+                    .getValueBuilder()
+                    .setStringValue(call.service().substring(0, slash));
+        }
         Span.Builder span = resource.addScopeSpansBuilder().addSpansBuilder();
         span.setTraceId(trace).setSpanId(id).setParentSpanId(parent);
         span.setName(call.name()).setKind(call.kind());

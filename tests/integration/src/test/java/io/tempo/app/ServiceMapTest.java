@@ -141,6 +141,52 @@ class ServiceMapTest {
                 .containsExactly("web > cart: 0 of 4", "cart > billing: 0 of 0");
     }
 
+    @Test
+    void eachLinkOfABatchIsAnEdge() throws Exception {
+        Span.Builder batch = root("audit").span;
+        for (String service : List.of("orders", "refunds", "stock")) {
+            Span.Builder sent = root(service).span;
+            batch.addLinksBuilder().setTraceId(sent.getTraceId()).setSpanId(sent.getSpanId());
+        }
+        tempo.send(TempoClient.OTLP, request.build().toByteArray());
+        assertThat(ask("map", "").path("edges"))
+                .extracting(ServiceMapTest::text)
+                .containsExactly(
+                        "orders > audit: 0 of 0",
+                        "refunds > audit: 0 of 0",
+                        "stock > audit: 0 of 0");
+    }
+
+    @Test
+    void aServiceHasItsNamespaceOnlyIfAnotherSharesItsName() throws Exception {
+        root("shop/api").calls().answeredBy("billing/api").fails();
+        root("shop/api").calls().answeredBy("shop/cart");
+        root("shop/cart").calls().answeredBy("api");
+        assertThat(edges(""))
+                .containsExactly(
+                        "shop/api > billing/api: 1 of 1",
+                        "cart > api: 0 of 1",
+                        "shop/api > cart: 0 of 1");
+    }
+
+    @Test
+    void aDatabaseIsNamedWithItsServer() throws Exception {
+        String redis = "db.system=redis";
+        root("cart").calls(redis, "db.namespace=0", "server.address=a", "server.port=6379");
+        root("prices").calls(redis, "db.namespace=0", "server.address=a");
+        root("login")
+                .calls(redis, "db.namespace=0", "server.address=a", "server.port=6380")
+                .fails();
+        root("cart").calls(DATABASE, "server.address=b");
+        root("cart").calls("db.statement=INSERT INTO carts VALUES (?)").fails();
+        assertThat(edges(""))
+                .containsExactlyInAnyOrder(
+                        "cart > database:redis a/0: 0 of 1",
+                        "prices > database:redis a/0: 0 of 1",
+                        "login > database:redis a:6380/0: 1 of 1",
+                        "cart > database:postgresql b: 1 of 2");
+    }
+
     /** Sends the spans, and checks that each edge's condition selects as many as it counts. */
     private List<String> edges(String query) throws Exception {
         tempo.send(TempoClient.OTLP, request.build().toByteArray());
@@ -197,7 +243,14 @@ class ServiceMapTest {
         Sent(String service) {
             this.service = service;
             ResourceSpans.Builder resource = request.addResourceSpansBuilder();
-            resource.getResourceBuilder().addAttributes(attribute("service.name=" + service));
+            int slash = service.indexOf('/');
+            resource.getResourceBuilder()
+                    .addAttributes(attribute("service.name=" + service.substring(slash + 1)));
+            if (slash > 0) {
+                resource.getResourceBuilder()
+                        .addAttributes(
+                                attribute("service.namespace=" + service.substring(0, slash)));
+            }
             span =
                     resource.addScopeSpansBuilder()
                             .addSpansBuilder()

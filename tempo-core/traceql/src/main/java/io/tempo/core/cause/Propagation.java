@@ -363,6 +363,8 @@ final class Propagation {
         long silence = tree.end(own.span()) - tree.end(child.span());
         return origin.isCancellation()
                 || (origin.isHangUp()
+                        && !child.error().isTimeout()
+                        && !origin.isTimeout()
                         && !repeats(own, child)
                         && silence < tree.duration(child.span()) / 2)
                 || (own.isUnansweredCall()

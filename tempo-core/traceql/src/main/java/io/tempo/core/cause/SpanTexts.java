@@ -69,7 +69,7 @@ final class SpanTexts {
     private static final Pattern WORK_FAILED =
             Pattern.compile(
                     "(?i)((job|task|message|request|workflow|processing)["
-                        + " ._-])?(fail(ed|ure)|error)");
+                            + " ._-])?(fail(ed|ure)|error)");
 
     private static final Pattern REASON_KEY = Pattern.compile("(.*[._])?(reason|message|error)");
 

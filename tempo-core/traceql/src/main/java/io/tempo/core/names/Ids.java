@@ -1,67 +1,156 @@
 package io.tempo.core.names;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-
-/** Tells generated ids from the words that people choose, by their shape alone. */
+/**
+ * Tells generated ids from the words that people choose, by their shape alone. The limits were
+ * chosen with random ids, and with the names of functions in Java and Python. Short ids without
+ * digits are often missed.
+ */
 final class Ids {
 
     static final String MASK = "<id>";
 
-    private static final Pattern PART = Pattern.compile("[^_-]+");
-    private static final Pattern NUMBER_OR_HEX =
-            Pattern.compile(
-                    "(?<![a-zA-Z\\d])(?:\\d{3}(?![a-zA-Z])|[a-f\\d]{8,}+(?![a-zA-Z])|[A-F\\d]{8,}+(?![a-zA-Z]))|\\d{4}");
+    /** In characters: from here on a part may be random; is likely to be; is rarely mistaken. */
+    private static final int SHORT = 6;
 
-    /** Words such as "ec2", "OAuth2" and "sha256" have one number, at their end. */
-    private static final Pattern WORD_AND_NUMBER = Pattern.compile("[a-zA-Z]{2,}\\d{1,3}");
-
-    private static final Pattern ONE_STYLE = Pattern.compile("[A-Z]?[a-z]{2,}|[A-Z]{3,}");
-
-    private static final int MIN_RANDOM_LENGTH = 6;
+    private static final int MEDIUM = 8;
     private static final int LONG = 12;
+
+    /** For each letter, those that often follow it in English. */
+    private static final String[] FOLLOWERS = {
+        "bcdfgiklmnprstuvwxy",
+        "aeilorsuyj",
+        "acehiklorstuy",
+        "adegilorsuy",
+        "abcdefgilmnpqrstuvwxy",
+        "aefilortuy",
+        "aeghilmnorsu",
+        "aeiortuy",
+        "abcdefglmnoprstvxz",
+        "aeosu",
+        "aeinsu",
+        "adeilostuvy",
+        "abeilmopsuy",
+        "acdefgiklnostuvy",
+        "abcdfgiklmnoprstuvwx",
+        "aehiloprstuy",
+        "ul",
+        "acdegiklmnorstuvy",
+        "acehiklopqstuwy",
+        "acehiloprstuy",
+        "abcdegilmnprst",
+        "aeio",
+        "aehinors",
+        "aceipt",
+        "elmnpst",
+        "aeio"
+    };
 
     private Ids() {}
 
+    static boolean isWordPart(char c) {
+        return isDigit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || isSeparator(c);
+    }
+
+    static boolean isDigit(char c) {
+        return c >= '0' && c <= '9';
+    }
+
+    private static boolean isSeparator(char c) {
+        return c == '_' || c == '-';
+    }
+
     /**
-     * A word of ASCII letters, digits, {@code _} and {@code -} with its id masked. The plain words
-     * around the id stay, as in "cus_&lt;id&gt;" and "import-&lt;id&gt;-retry".
+     * A word with its id masked. The plain words around the id stay, as in {@code cus_<id>} and
+     * {@code import-<id>-retry}.
+     *
+     * @param word only of {@linkplain #isWordPart parts of words}
      */
     static String masked(String word) {
         int from = -1;
         int to = -1;
         boolean hasId = false;
-        for (Matcher parts = PART.matcher(word); parts.find(); ) {
-            String part = parts.group();
-            boolean isId = isId(part, parts.start() > 0);
-            if (isId || part.length() < 3 || !ONE_STYLE.matcher(part).matches()) {
-                from = from < 0 ? parts.start() : from;
-                to = parts.end();
+        for (int start = 0; start <= word.length(); ) {
+            int end = start;
+            while (end < word.length() && !isSeparator(word.charAt(end))) {
+                end++;
+            }
+            String part = word.substring(start, end);
+            boolean isId = isId(part, start > 0);
+            if (isId || !isPlain(part, start == 0)) {
+                from = from < 0 ? start : from;
+                to = end;
                 hasId |= isId;
             }
+            start = end + 1;
         }
         // Base64 has both separators among its digits.
-        hasId |= to - from >= 16 && oddShare(word.substring(from, to)) >= 0.45;
+        hasId =
+                hasId
+                        || (to - from > 10
+                                && isMixedCase(word)
+                                && oddShare(word.substring(from, to)) >= 0.45);
         return hasId ? word.substring(0, from) + MASK + word.substring(to) : word;
     }
 
-    private static boolean isId(String part, boolean followsPrefix) {
-        if (part.length() < 3) {
+    /** Whether a part is an ordinary word; the first may also be a prefix such as "ORD". */
+    private static boolean isPlain(String part, boolean isFirst) {
+        int length = part.length();
+        int lower = count(part, 'a', 'z');
+        if (length < 3) {
             return false;
         }
-        if (NUMBER_OR_HEX.matcher(part).find()) {
+        if (lower == length) {
+            return isFirst || oddShare(part) < 0.3;
+        }
+        boolean isCapitalized = lower == length - 1 && Character.isUpperCase(part.charAt(0));
+        return isCapitalized ? length > 3 : isFirst && count(part, 'A', 'Z') == length;
+    }
+
+    private static boolean isId(String part, boolean followsPrefix) {
+        int length = part.length();
+        int digits = count(part, '0', '9');
+        if (digits >= 4 || (digits == 3 && length == 3)) {
             return true;
         }
-        if (part.length() < MIN_RANDOM_LENGTH) {
+        if (length < SHORT) {
             return false;
         }
-        double odd = oddShare(part);
-        boolean hasDigit = part.chars().anyMatch(Character::isDigit);
-        if (part.length() < LONG) {
-            return odd >= (hasDigit && !WORD_AND_NUMBER.matcher(part).matches() ? 0.45 : 0.6);
+        if (digits + Math.max(count(part, 'a', 'f'), count(part, 'A', 'F')) == length) {
+            return digits > 0 || length >= MEDIUM;
         }
-        boolean isMixed = hasDigit || !ONE_STYLE.matcher(part).matches();
-        return odd >= (followsPrefix && isMixed ? 0.22 : 0.33);
+        double odd = oddShare(part);
+        if (digits == 0 && !isMixedCase(part)) {
+            return length >= LONG && odd >= (length >= 2 * LONG ? 0.27 : 0.4);
+        }
+        if (length >= LONG) {
+            return odd >= (followsPrefix ? 0.22 : 0.33);
+        }
+        // Words such as "OAuth2" and "html2text" have one number.
+        return switch (numbersIn(part)) {
+            case 0 -> length >= MEDIUM && odd >= 0.6;
+            case 1 -> odd >= (length >= MEDIUM ? 0.5 : 0.65);
+            default -> odd >= 0.35;
+        };
+    }
+
+    private static int numbersIn(String part) {
+        int numbers = 0;
+        for (int i = 0; i < part.length(); i++) {
+            numbers += isDigit(part.charAt(i)) && (i == 0 || !isDigit(part.charAt(i - 1))) ? 1 : 0;
+        }
+        return numbers;
+    }
+
+    private static boolean isMixedCase(String text) {
+        return count(text, 'a', 'z') > 0 && count(text, 'A', 'Z') > 1;
+    }
+
+    private static int count(String text, char lowest, char highest) {
+        int count = 0;
+        for (int i = 0; i < text.length(); i++) {
+            count += text.charAt(i) >= lowest && text.charAt(i) <= highest ? 1 : 0;
+        }
+        return count;
     }
 
     /** The share of neighbouring characters that are rare in words, and in names in camel case. */
@@ -95,38 +184,7 @@ final class Ids {
         return isRarePair(Character.toLowerCase(left), Character.toLowerCase(right)) ? 1 : 0;
     }
 
-    /** In English. */
     private static boolean isRarePair(char left, char right) {
-        return !FOLLOWERS[left - 'a'].contains(String.valueOf(right));
+        return FOLLOWERS[left - 'a'].indexOf(right) < 0;
     }
-
-    /** For each letter, those that often follow it. */
-    private static final String[] FOLLOWERS = {
-        "bcdfgiklmnprstuvwxy",
-        "aeilorsuyj",
-        "acehiklorstuy",
-        "adegilorsuy",
-        "abcdefgilmnpqrstuvwxy",
-        "aefilortuy",
-        "aeghilmnorsu",
-        "aeiortuy",
-        "abcdefglmnoprstvxz",
-        "aeosu",
-        "aeinsu",
-        "adeilostuvy",
-        "abeilmopsuy",
-        "acdefgiklnostuvy",
-        "abcdfgiklmnoprstuvwx",
-        "aehiloprstuy",
-        "ul",
-        "acdegiklmnorstuvy",
-        "acehiklopqstuwy",
-        "acehiloprstuy",
-        "abcdegilmnprst",
-        "aeio",
-        "aehinors",
-        "aceipt",
-        "elmnpst",
-        "aeio"
-    };
 }

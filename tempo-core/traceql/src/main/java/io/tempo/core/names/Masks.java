@@ -27,15 +27,13 @@ public final class Masks {
 
     private static final Pattern URL_QUERY = Pattern.compile("(?s)(?<=[\\w/])\\?[\\w%$].*");
 
-    /**
-     * In a name: an e-mail address or a time (group 1); what stays, which is a loopback address, a
-     * port, or the version or status after "HTTP"; numbers (group 2); or a word (group 3).
-     */
-    private static final Pattern TOKEN =
-            Pattern.compile(
-                    "([\\w.+-]{1,64}+(?:@|%40)[a-zA-Z][\\w-]*+(?:\\.[\\w-]++)++|\\d{4}-\\d\\d-\\d\\d[T"
-                        + " ]\\d\\d:[\\d:.]++(?:Z|[+-][\\d:]++)?)|127\\.[\\d.]++|:(?<=(?://|\\.)[\\w-]{1,63}:)\\d{2,5}(?=/|$)|HTTP[/"
-                        + " ]\\d[\\d.]*+|((?<![\\w.])\\d++(?:[.-]\\d++)*+(?![\\w-]))|([\\w-]++)");
+    private static final Pattern MAIL_ADDRESS =
+            Pattern.compile("[\\w.+-]{1,64}+(?:@|%40)[a-zA-Z][\\w-]*+(?:\\.[\\w-]++)++");
+    private static final Pattern TIME =
+            Pattern.compile("\\d{4}-\\d\\d-\\d\\d[T ]\\d\\d:[\\d:.]++(?:Z|[+-][\\d:]++)?");
+
+    /** Before the port of a server. */
+    private static final Pattern HOST = Pattern.compile("(?://|\\.)[\\w-]++:$");
 
     private static final Pattern QUOTED_ARGUMENT =
             Pattern.compile("(?<=[=(:] ?)(?:'[^']*+'|\"[^\"]*+\")");
@@ -77,25 +75,69 @@ public final class Masks {
     public static String ofName(String name) {
         String text = cut(name, 20 * MAX_LENGTH);
         if (Statements.isIn(text)) {
-            return ofWords(Statements.masked(text));
+            return Statements.masked(text);
         }
-        if (text.indexOf('/') >= 0) {
+        // Names with ids are all different, so each pattern is tried only where it can match.
+        if (text.indexOf('?') >= 0 && text.indexOf('/') >= 0) {
             text = URL_QUERY.matcher(text).replaceFirst("?…");
         }
-        return ofWords(QUOTED_ARGUMENT.matcher(text).replaceAll(VALUE));
+        if (text.indexOf('\'') >= 0 || text.indexOf('"') >= 0) {
+            text = QUOTED_ARGUMENT.matcher(text).replaceAll(VALUE);
+        }
+        if (text.indexOf('@') >= 0 || text.contains("%40")) {
+            text = MAIL_ADDRESS.matcher(text).replaceAll(ID);
+        }
+        if (text.indexOf(':') >= 0 && text.indexOf('-') >= 0) {
+            text = TIME.matcher(text).replaceAll(ID);
+        }
+        return ofWords(text);
     }
 
+    /** The text with its numbers and the ids in its words masked, and cut. */
     static String ofWords(String text) {
-        return cut(
-                TOKEN.matcher(text)
-                        .replaceAll(
-                                token ->
-                                        token.start(3) >= 0
-                                                ? Ids.masked(token.group())
-                                                : token.start(1) >= 0 || token.start(2) >= 0
-                                                        ? ID
-                                                        : "$0"),
-                MAX_LENGTH);
+        StringBuilder out = new StringBuilder();
+        int at = 0;
+        while (at < text.length() && out.length() <= MAX_LENGTH) {
+            int end = at;
+            while (end < text.length() && Ids.isWordPart(text.charAt(end))) {
+                end++;
+            }
+            int number = afterNumber(text, at);
+            if (end == at) {
+                out.append(text.charAt(end++));
+            } else if (number >= end) {
+                end = number;
+                out.append(isConstant(text, at, end) ? text.substring(at, end) : ID);
+            } else {
+                out.append(Ids.masked(text.substring(at, end)));
+            }
+            at = end;
+        }
+        return cut(out.toString(), MAX_LENGTH);
+    }
+
+    /** The end of the digits at a position, with single dots and dashes between them. */
+    private static int afterNumber(String text, int from) {
+        int end = from;
+        while (isDigit(text, end)
+                || (end > from && isDigit(text, end + 1) && ".-".indexOf(text.charAt(end)) >= 0)) {
+            end++;
+        }
+        // In "7.3fa2", the number is only 7.
+        boolean goesOn = end > from && end < text.length() && Ids.isWordPart(text.charAt(end));
+        return goesOn ? Math.max(from, text.lastIndexOf('.', end - 1)) : end;
+    }
+
+    private static boolean isDigit(String text, int at) {
+        return at < text.length() && Ids.isDigit(text.charAt(at));
+    }
+
+    /** A loopback address, a version, an HTTP status, or a port. */
+    private static boolean isConstant(String text, int from, int to) {
+        return text.startsWith("127.", from)
+                || (text.startsWith(".", from - 1) && to - from < 3)
+                || text.startsWith("HTTP", from - "HTTP/".length())
+                || (text.startsWith(":", from - 1) && HOST.matcher(text).region(0, from).find());
     }
 
     /** A text of at most a length, which ends in "…" if it was longer. */

@@ -74,7 +74,7 @@ public final class Operations {
         sentNames = sent.ids();
         maskedNames = names.mapping(sent.strings(), Masks::ofName);
         methods = names.mapping(sent.strings(), name -> isOnlyMethod(name) ? name : "");
-        statements = attribute(Conventions.STATEMENT, Statements::nameOf);
+        statements = attribute(Conventions.STATEMENT, Statements.namer());
         routes = attribute(Conventions.ROUTE, Masks::ofName);
     }
 

@@ -1,5 +1,8 @@
 package io.tempo.core.names;
 
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 /**
@@ -34,10 +37,18 @@ public final class Statements {
 
     private Statements() {}
 
-    /** The name of a statement; "" if it is not SQL. */
-    static String nameOf(String statement) {
-        String text = statement.substring(0, Math.min(statement.length(), MAX_READ));
-        return isSql(text) ? Masks.ofWords(masked(text)) : "";
+    /**
+     * A function from a statement to its name, or to "" if it is not SQL. It does most of its work
+     * only once for statements that differ in their values. Not thread-safe.
+     */
+    static UnaryOperator<String> namer() {
+        Map<String, String> names = new HashMap<>();
+        return statement -> {
+            String text = statement.substring(0, Math.min(statement.length(), MAX_READ));
+            return isSql(text)
+                    ? names.computeIfAbsent(withoutValues(text), Statements::shortened)
+                    : "";
+        };
     }
 
     static boolean isSql(String statement) {
@@ -46,16 +57,20 @@ public final class Statements {
 
     /** Whether a name has a statement in it. */
     public static boolean isIn(String name) {
-        return name.indexOf(' ') > 0 && IN_NAME.matcher(name).find();
+        // Few other names have three words.
+        return name.indexOf(' ') != name.lastIndexOf(' ') && IN_NAME.matcher(name).find();
     }
 
     /** The text without values and long lists. */
     static String masked(String sql) {
-        String text = withoutValues(sql);
-        text = VALUES.matcher(text).replaceAll("?");
+        return shortened(withoutValues(sql));
+    }
+
+    private static String shortened(String withoutValues) {
+        String text = VALUES.matcher(withoutValues).replaceAll("?");
         text = ROWS.matcher(text).replaceAll("$1");
         text = SELECTED.matcher(text).replaceAll("…");
-        return INSERTED.matcher(text).replaceAll("…");
+        return Masks.ofWords(INSERTED.matcher(text).replaceAll("…"));
     }
 
     private static String withoutValues(String sql) {

@@ -58,6 +58,12 @@ record TypedComparison(String key, String operator, String value) {
                 && parseField(key).filter(f -> type(f) == StaticType.DURATION).isPresent();
     }
 
+    /** Whether it is a pattern such as {@code 5*}, which matches only texts. */
+    boolean isPatternForNumbers() {
+        return (operator.endsWith("~") || value.contains("*"))
+                && value.matches("[^\\p{L}/]*\\d([^\\p{L}/]|\\\\d)*+");
+    }
+
     /** The valid condition that it stands for; empty if its key is no field, or is unknown. */
     Optional<String> condition(KnownAttributes known) {
         if (key.equals("error") && value.matches("true|false") && operator.endsWith("=")) {
@@ -86,7 +92,10 @@ record TypedComparison(String key, String operator, String value) {
                 .filter(condition -> TraceQl.isValid(QueryText.filter(List.of(condition))));
     }
 
-    /** Without quotes, a star stands for any text, and a number or boolean also for its text. */
+    /**
+     * Without quotes, a star stands for any text, and a number or boolean also for its text, in
+     * ranges too.
+     */
     private String comparison(String fieldText, Field field) {
         String literal = literal(field);
         String plain = fieldText + " " + operator + " " + literal;

@@ -91,6 +91,8 @@ public record TypedText(String query, List<String> notes) {
                 condition = comparison.condition(known).or(() -> misspelled(comparison, known));
                 if (condition.isEmpty()) {
                     unknownKeys.add(term.group());
+                } else if (comparison.isPatternForNumbers()) {
+                    notes.add(term.group() + " finds only texts. For numbers, use >= and <.");
                 }
             }
             if (condition.isPresent()) {

@@ -10,12 +10,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The queries for what users type and paste. */
 final class TypedTextTest {
@@ -54,7 +58,6 @@ final class TypedTextTest {
                     region='eu west' && exception.type!=E -> { .region = "eu west" && event.exception.type != "E" }
                     tenant.id==007 -> { span.tenant.id = "007" }
                     name=7 || name=8 -> { name = "7" || name = "8" }
-                    status_code>=500 -> { .status_code >= 500 }
                     status=500 -> { (.status = 500 || .status = "500") }
                     tenant.id="7" -> { span.tenant.id = "7" }
                     region=eu AND duration>1s -> { .region = "eu" && duration > 1s }
@@ -73,8 +76,42 @@ final class TypedTextTest {
         assertThat(TypedText.of(text, KNOWN).query()).isEqualTo(query);
     }
 
+    @ParameterizedTest
+    @CsvSource({"500", "0", "99", "10.25", ".5", "-30", "-0.5", "1000"})
+    void aRangeAlsoFindsNumbersThatAreSentAsText(String limit) {
+        assertThat(TypedText.of("tenant.id>=" + limit, KNOWN).query())
+                .startsWith("{ (span.tenant.id >= " + limit + " || span.tenant.id =~ ");
+        for (String operator : List.of("<", "<=", ">", ">=")) {
+            Pattern texts = Pattern.compile(NumberTexts.regex(operator, limit));
+            Stream<BigDecimal> numbers =
+                    IntStream.rangeClosed(-1100, 1100)
+                            .boxed()
+                            .flatMap(
+                                    n ->
+                                            Stream.of(0, 1, 2)
+                                                    .map(scale -> BigDecimal.valueOf(n, scale)));
+            Predicate<BigDecimal> isInRange =
+                    number -> {
+                        int order = number.compareTo(new BigDecimal(limit));
+                        return operator.contains(order == 0 ? "=" : order < 0 ? "<" : ">");
+                    };
+            assertThat(
+                            numbers.filter(
+                                    n ->
+                                            texts.matcher(n.toPlainString()).matches()
+                                                    != isInRange.test(n)))
+                    .as(operator)
+                    .isEmpty();
+        }
+    }
+
     @Test
     void saysWhatItDidNotTakeAsTyped() {
+        assertThat(TypedText.of("tenant.id=5*", KNOWN).notes())
+                .singleElement()
+                .asString()
+                .contains("only texts");
+        assertThat(TypedText.of("http.route=/v1/*", KNOWN).notes()).isEmpty();
         assertThat(TypedText.of("qty=0", KNOWN).notes())
                 .singleElement()
                 .asString()
