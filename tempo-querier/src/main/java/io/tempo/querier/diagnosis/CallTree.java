@@ -7,8 +7,8 @@ import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.SetMultimap;
 
-import io.tempo.core.cause.Peers;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.names.Dependencies;
 import io.tempo.core.tempopb.TraceCall;
 
 import java.util.ArrayDeque;
@@ -16,18 +16,24 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The call trees of the traces of two samples, merged into one for each root operation. */
+/**
+ * The call trees of the traces of two samples, merged into one for each root operation. Work in the
+ * background is left out, unless there is nothing else.
+ */
 final class CallTree {
 
     private final Map<Operation, CallNode> roots = new LinkedHashMap<>();
     private final SetMultimap<Call, String> callees = HashMultimap.create();
-    private final Map<String, String> maskedNames = new HashMap<>();
+    private final SetMultimap<Call, String> peers = HashMultimap.create();
     private final Map<String, String> maskedPeers = new HashMap<>();
+    private final Set<Operation> requested = new HashSet<>();
+    private final RewrittenQueries rewritten;
     private final List<CallNode> nodes;
     private final double currentRequests;
 
@@ -36,11 +42,21 @@ final class CallTree {
     CallTree(Traffic current, Traffic baseline) {
         for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
             for (TraceCall entry : request.trace().details().calls()) {
+                if (!entry.getPeer().isEmpty()) {
+                    peers.put(
+                            new Call(entry.getServiceName(), entry.getName(), ""), entry.getPeer());
+                }
                 if (!entry.getCallee().isEmpty()) {
                     Call call = callOf(entry);
                     callees.put(call, entry.getCallee());
                     callees.put(atAnyAddress(call), entry.getCallee());
                 }
+            }
+        }
+        rewritten = new RewrittenQueries(current.traces(), baseline.traces());
+        for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
+            if (!isBackground(request)) {
+                requested.add(request.root());
             }
         }
         add(BASELINE, baseline);
@@ -61,14 +77,21 @@ final class CallTree {
     private void add(CallNode.Side side, Traffic traffic) {
         Set<TraceId> representatives = traffic.representatives();
         for (WeightedTrace request : traffic.traces()) {
-            add(side, request, representatives.contains(request.trace().traceId()));
+            // A lone call that is usually answered is a request to a service that is down.
+            if (requested.isEmpty() || requested.contains(request.root())) {
+                add(side, request, representatives.contains(request.trace().traceId()));
+            }
         }
+    }
+
+    private static boolean isBackground(WeightedTrace request) {
+        return request.trace().details().request().getBackground();
     }
 
     private void add(CallNode.Side side, WeightedTrace request, boolean isRepresentative) {
         List<CallNode> added = new ArrayList<>();
         for (TraceCall call : request.trace().details().calls()) {
-            Operation operation = operationOf(call);
+            Operation operation = operationOf(rewritten.asNow(call));
             CallNode node =
                     call.getParent() == 0
                             ? roots.computeIfAbsent(operation, _ -> new CallNode(operation, null))
@@ -79,20 +102,24 @@ final class CallTree {
     }
 
     private Call callOf(TraceCall call) {
-        String name = maskedNames.computeIfAbsent(call.getName(), Masks::ofName);
-        return new Call(call.getServiceName(), name, call.getPeer());
+        return new Call(call.getServiceName(), call.getName(), call.getPeer());
     }
 
     private Call atAnyAddress(Call call) {
         return new Call(
                 call.service(),
                 call.name(),
-                maskedPeers.computeIfAbsent(call.peer(), Peers::masked));
+                maskedPeers.computeIfAbsent(call.peer(), Dependencies::atAnyAddress));
     }
 
     /** A call that no span answers is the same operation as the answered calls of that host. */
     private Operation operationOf(TraceCall entry) {
         Call exact = callOf(entry);
+        Set<String> usual = peers.get(exact);
+        if (usual.size() == 1 && entry.getFailed() > 0) {
+            // Some drivers do not name the database when a statement fails.
+            exact = new Call(exact.service(), exact.name(), usual.iterator().next());
+        }
         Call call = atAnyAddress(exact);
         Set<String> known = callees.get(callees.containsKey(exact) ? exact : call);
         String callee =

@@ -3,10 +3,14 @@ package io.tempo.querier.diagnosis;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.summingDouble;
 
+import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.names.Masks;
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceCause;
 
@@ -16,10 +20,12 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** The requests that have one error. Not thread-safe. */
@@ -28,10 +34,13 @@ final class ErrorGroup {
     private static final int MAX_MESSAGES = 5;
     private static final int MAX_ROOTS = 5;
     private static final int MAX_EXAMPLES = 3;
+    private static final int MAX_WITHOUT_ROUTE = 100;
 
     private final ErrorKey key;
     private final Set<ErrorKey> members = new HashSet<>();
     private final Map<TraceId, Occurrence> byTrace = new LinkedHashMap<>();
+
+    private UnaryOperator<String> services = Services::nameIn;
 
     /** The error in one trace. */
     record Occurrence(WeightedTrace request, TraceCause error) {
@@ -46,7 +55,9 @@ final class ErrorGroup {
 
         /** What this error did to the request. */
         Outcome outcome() {
-            if (isCause() || request.outcome() == Outcome.UNDECIDED) {
+            if (isCause()
+                    || request.outcome() == Outcome.UNDECIDED
+                    || request.outcome() == Outcome.BACKGROUND) {
                 return request.outcome();
             }
             return error.getUncertain() ? Outcome.UNDECIDED : Outcome.HANDLED;
@@ -60,6 +71,11 @@ final class ErrorGroup {
             // Queriers of earlier releases do not send the start of the span.
             long start = error.getStartTimeUnixNano();
             return Figures.unixMillis(start == 0 ? trace().startNanos() : start);
+        }
+
+        /** An error shows when its span ends, which for a long job is hours after its start. */
+        long endMillis() {
+            return Math.max(startMillis(), Figures.unixMillis(error.getEndTimeUnixNano()));
         }
 
         Operation root() {
@@ -86,6 +102,15 @@ final class ErrorGroup {
         return key;
     }
 
+    /** Sets the function from the full names of services to those in reports. */
+    void showServices(UnaryOperator<String> shown) {
+        services = shown;
+    }
+
+    private boolean lacksRoute() {
+        return key.equals(ErrorKey.WITHOUT_ROUTE);
+    }
+
     /** A trace counts once, as failed if the error is its cause. */
     void add(ErrorKey member, Occurrence occurrence) {
         members.add(member);
@@ -97,7 +122,7 @@ final class ErrorGroup {
     }
 
     boolean isIn(TraceMatch trace) {
-        return ErrorKey.errorsOf(trace).stream().map(ErrorKey::of).anyMatch(members::contains);
+        return trace.details().errors().stream().map(ErrorKey::of).anyMatch(members::contains);
     }
 
     long requests() {
@@ -114,9 +139,25 @@ final class ErrorGroup {
 
     /** The TraceQL filter for its spans. */
     String filter() {
+        if (lacksRoute()) {
+            return mostFrequent(
+                            one ->
+                                    Operations.condition(
+                                            one.error().getServiceName(), one.error().getName()))
+                    .stream()
+                    .limit(MAX_WITHOUT_ROUTE)
+                    .map(Map.Entry::getKey)
+                    .collect(
+                            Collectors.joining(
+                                    ") || (",
+                                    "{ "
+                                            + SpanOutcome.REFUSED.condition()
+                                            + " && kind = server && ((",
+                                    ")) }"));
+        }
         TraceCause error = occurrences().iterator().next().error();
         List<String> conditions =
-                new ArrayList<>(List.of(Masks.operation(key.service(), key.operation())));
+                new ArrayList<>(List.of(Operations.condition(key.service(), key.operation())));
         if (!error.getFilter().matches("(?s)(status|span:outcome) .*")) {
             conditions.addFirst("status = error");
         }
@@ -139,6 +180,10 @@ final class ErrorGroup {
 
     /** Where its spans are counted. */
     Stratum stratum() {
+        if (lacksRoute()) {
+            return Stratum.of(mostFrequent(one -> one.request().root()).getFirst().getKey())
+                    .with(Stratum.Spans.REFUSED);
+        }
         boolean refused =
                 Conventions.ofHttpStatus(key.code())
                         .or(() -> Conventions.ofRpcStatus(key.code()))
@@ -164,9 +209,20 @@ final class ErrorGroup {
                         .toList();
         List<Map.Entry<String, Double>> peers = mostFrequent(one -> one.error().getPeer());
         String peer = peers.size() == 1 ? peers.getFirst().getKey() : key.peer();
+        List<Map.Entry<String, Double>> owners = mostFrequent(one -> one.error().getServiceName());
+        LongSummaryStatistics ends =
+                newest.stream()
+                        .mapToLong(
+                                one ->
+                                        Math.min(
+                                                one.endMillis(),
+                                                Math.max(
+                                                        one.startMillis(),
+                                                        1000 * selection.endSeconds())))
+                        .summaryStatistics();
         return new ErrorReport.Group(
                 key.id(),
-                key.service(),
+                owners.size() == 1 ? services.apply(owners.getFirst().getKey()) : "",
                 key.operation(),
                 key.exceptionType(),
                 key.code(),
@@ -180,40 +236,33 @@ final class ErrorGroup {
                 requests(Outcome.HANDLED),
                 requests(Outcome.UNDECIDED),
                 requests(Outcome.CANCELLED),
+                requests(Outcome.BACKGROUND),
+                lacksRoute() || requests(Outcome.BACKGROUND) == requests(),
                 trend,
                 counts,
-                newest.getLast().startMillis(),
-                newest.getFirst().startMillis(),
+                ends.getMin(),
+                ends.getMax(),
                 selection.spans(filter()).query(),
-                mostFrequent(Occurrence::root).stream()
-                        .limit(MAX_ROOTS)
-                        .map(ErrorGroup::root)
-                        .toList(),
+                mostFrequent(Occurrence::root).stream().limit(MAX_ROOTS).map(this::root).toList(),
                 newest.stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
     }
 
     private String title(List<ErrorReport.Message> messages, String peer) {
         String first = messages.getFirst().text();
-        if (messages.size() == 1) {
+        if (messages.size() == 1 && !lacksRoute()) {
             return first;
         }
         if (!key.message().isEmpty()) {
             return key.message();
         }
-        // Messages that are made from a code differ only in the address and the path, and in the
-        // reason after them.
+        // Messages that are made from a code differ only in the address and the path.
         TraceCause error = occurrences().iterator().next().error();
         String message = error.getMessage();
         int host =
                 error.getMessageField().isEmpty() && !peer.isEmpty()
                         ? message.indexOf(" " + error.getPeer())
                         : -1;
-        int reason = message.indexOf(": ", host);
-        return host < 0
-                ? first
-                : message.substring(0, host + 1)
-                        + peer
-                        + (reason < 0 ? "" : Masks.ofMessage(message.substring(reason)));
+        return host < 0 ? first : message.substring(0, host + 1) + peer;
     }
 
     private <K> List<Map.Entry<K, Double>> mostFrequent(Function<Occurrence, K> value) {
@@ -225,9 +274,11 @@ final class ErrorGroup {
                 .toList();
     }
 
-    private static ErrorReport.Root root(Map.Entry<Operation, Double> root) {
+    private ErrorReport.Root root(Map.Entry<Operation, Double> root) {
         return new ErrorReport.Root(
-                root.getKey().service(), root.getKey().name(), Math.round(root.getValue()));
+                services.apply(root.getKey().service()),
+                root.getKey().name(),
+                Math.round(root.getValue()));
     }
 
     private static ErrorReport.Example example(Occurrence occurrence) {

@@ -58,6 +58,12 @@ record TypedComparison(String key, String operator, String value) {
                 && parseField(key).filter(f -> type(f) == StaticType.DURATION).isPresent();
     }
 
+    /** Whether it is a pattern such as {@code 5*}, which matches only texts. */
+    boolean isPatternForNumbers() {
+        return (operator.endsWith("~") || value.contains("*"))
+                && value.matches("[^\\p{L}/]*\\d([^\\p{L}/]|\\\\d)*+");
+    }
+
     /** The valid condition that it stands for; empty if its key is no field, or is unknown. */
     Optional<String> condition(KnownAttributes known) {
         if (key.equals("error") && value.matches("true|false") && operator.endsWith("=")) {
@@ -66,7 +72,7 @@ record TypedComparison(String key, String operator, String value) {
         }
         // Micrometer has an attribute of this name, but with other values.
         if (key.equals("outcome")
-                && value.matches("ok|failed|refused|cancelled|handled|undecided")) {
+                && value.matches("ok|failed|refused|cancelled|handled|undecided|background")) {
             return on("trace:outcome");
         }
         return (key.equals("span.kind") ? on("kind") : Optional.<String>empty())
@@ -86,10 +92,21 @@ record TypedComparison(String key, String operator, String value) {
                 .filter(condition -> TraceQl.isValid(QueryText.filter(List.of(condition))));
     }
 
-    /** Without quotes, a star stands for any text, and a number or boolean also for its text. */
+    /**
+     * Without quotes, a star stands for any text, and a number or boolean also for its text, in
+     * ranges too.
+     */
     private String comparison(String fieldText, Field field) {
         String literal = literal(field);
         String plain = fieldText + " " + operator + " " + literal;
+        if (operator.matches("[<>]=?")
+                && type(field) == StaticType.ATTRIBUTE
+                && literal.equals(value)
+                && NUMBER.matcher(value).matches()) {
+            return "(%s || %s =~ %s)"
+                    .formatted(
+                            plain, fieldText, QueryText.string(NumberTexts.regex(operator, value)));
+        }
         if (!operator.matches("!?=") || value.matches("(?s)[\"'`].*|nil")) {
             return plain;
         }

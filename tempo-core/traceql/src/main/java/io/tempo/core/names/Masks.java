@@ -1,0 +1,174 @@
+package io.tempo.core.names;
+
+import io.tempo.core.traceql.Static;
+
+import java.util.regex.Pattern;
+
+/** Replaces what varies from request to request in messages and names by placeholders. */
+public final class Masks {
+
+    private static final String NUMBER = "<n>";
+    private static final String ID = Ids.MASK;
+    private static final String VALUE = "<value>";
+
+    /** Stands for bytes that are no UTF-8. */
+    private static final String REPLACED = "\uFFFD";
+
+    /** A word with a digit or an {@code @}, unless it is a status code that is named as one. */
+    private static final Pattern WORD =
+            Pattern.compile(
+                    "(?i)\\b(?:status|code|http)[ :=]{1,3}\\d{1,5}\\b|(\\w++(?:[.@-]\\w++){0,16})");
+
+    /** Quotes after a colon or an equals sign are around input; others mostly around a name. */
+    private static final Pattern INPUT =
+            Pattern.compile(
+                    "(?<=[:=]"
+                        + " ?)(?:\"[^\"\\s]{1,80}\"|'[^'\\s]{1,80}')(?=[.)]?$)|(?<=\\)=)\\([^()]{1,80}\\)");
+
+    private static final Pattern URL_QUERY = Pattern.compile("(?s)(?<=[\\w/])\\?[\\w%$].*");
+
+    private static final Pattern MAIL_ADDRESS =
+            Pattern.compile("[\\w.+-]{1,64}+(?:@|%40)[a-zA-Z][\\w-]*+(?:\\.[\\w-]++)++");
+    private static final Pattern TIME =
+            Pattern.compile("\\d{4}-\\d\\d-\\d\\d[T ]\\d\\d:[\\d:.]++(?:Z|[+-][\\d:]++)?");
+
+    /** Before the port of a server. */
+    private static final Pattern HOST = Pattern.compile("(?://|\\.)[\\w-]++:$");
+
+    private static final Pattern QUOTED_ARGUMENT =
+            Pattern.compile("(?<=[=(:] ?)(?:'[^']*+'|\"[^\"]*+\")");
+
+    /** Of the name of an operation. */
+    private static final int MAX_LENGTH = 200;
+
+    private static final Pattern PLACEHOLDER =
+            Pattern.compile(NUMBER + "|" + ID + "|" + VALUE + "|" + REPLACED + "|…$");
+    private static final Pattern SPECIAL = Pattern.compile("[\\\\.+*?()|\\[\\]{}^$]");
+    private static final Pattern DECIMAL = Pattern.compile("[\\d.]+");
+
+    private Masks() {}
+
+    /** A message with its numbers, ids and quoted input masked: "user 39 not found" has one. */
+    public static String ofMessage(String message) {
+        return WORD.matcher(INPUT.matcher(message).replaceAll(VALUE))
+                .replaceAll(
+                        word -> {
+                            String text = word.group(1);
+                            if (text == null) {
+                                return "$0";
+                            }
+                            if (text.chars().noneMatch(Masks::marksAnId)) {
+                                return ofWords(text).equals(text) ? "$0" : ID;
+                            }
+                            return DECIMAL.matcher(text).matches() ? NUMBER : ID;
+                        });
+    }
+
+    private static boolean marksAnId(int c) {
+        return Character.isDigit(c) || c == '@';
+    }
+
+    /**
+     * The name of a span without ids, numbers, the query of a URL and the values of a statement,
+     * and cut to 200 characters.
+     */
+    public static String ofName(String name) {
+        String text = cut(name, 20 * MAX_LENGTH);
+        if (Statements.isIn(text)) {
+            return Statements.masked(text);
+        }
+        // Names with ids are all different, so each pattern is tried only where it can match.
+        if (text.indexOf('?') >= 0 && text.indexOf('/') >= 0) {
+            text = URL_QUERY.matcher(text).replaceFirst("?…");
+        }
+        if (text.indexOf('\'') >= 0 || text.indexOf('"') >= 0) {
+            text = QUOTED_ARGUMENT.matcher(text).replaceAll(VALUE);
+        }
+        if (text.indexOf('@') >= 0 || text.contains("%40")) {
+            text = MAIL_ADDRESS.matcher(text).replaceAll(ID);
+        }
+        if (text.indexOf(':') >= 0 && text.indexOf('-') >= 0) {
+            text = TIME.matcher(text).replaceAll(ID);
+        }
+        return ofWords(text);
+    }
+
+    /** The text with its numbers and the ids in its words masked, and cut. */
+    static String ofWords(String text) {
+        StringBuilder out = new StringBuilder();
+        int at = 0;
+        while (at < text.length() && out.length() <= MAX_LENGTH) {
+            int end = at;
+            while (end < text.length() && Ids.isWordPart(text.charAt(end))) {
+                end++;
+            }
+            int number = afterNumber(text, at);
+            if (end == at) {
+                out.append(text.charAt(end++));
+            } else if (number >= end) {
+                end = number;
+                out.append(isConstant(text, at, end) ? text.substring(at, end) : ID);
+            } else {
+                out.append(Ids.masked(text.substring(at, end)));
+            }
+            at = end;
+        }
+        return cut(out.toString(), MAX_LENGTH);
+    }
+
+    /** The end of the digits at a position, with single dots and dashes between them. */
+    private static int afterNumber(String text, int from) {
+        int end = from;
+        while (isDigit(text, end)
+                || (end > from && isDigit(text, end + 1) && ".-".indexOf(text.charAt(end)) >= 0)) {
+            end++;
+        }
+        // In "7.3fa2", the number is only 7.
+        boolean goesOn = end > from && end < text.length() && Ids.isWordPart(text.charAt(end));
+        return goesOn ? Math.max(from, text.lastIndexOf('.', end - 1)) : end;
+    }
+
+    private static boolean isDigit(String text, int at) {
+        return at < text.length() && Ids.isDigit(text.charAt(at));
+    }
+
+    /** A loopback address, a version, an HTTP status, or a port. */
+    private static boolean isConstant(String text, int from, int to) {
+        return text.startsWith("127.", from)
+                || (text.startsWith(".", from - 1) && to - from < 3)
+                || text.startsWith("HTTP", from - "HTTP/".length())
+                || (text.startsWith(":", from - 1) && HOST.matcher(text).region(0, from).find());
+    }
+
+    /** A text of at most a length, which ends in "…" if it was longer. */
+    public static String cut(String text, int length) {
+        if (text.length() <= length) {
+            return text;
+        }
+        int end = length - 1;
+        return text.substring(0, Character.isLowSurrogate(text.charAt(end)) ? end - 1 : end) + "…";
+    }
+
+    /**
+     * The TraceQL condition for the values of a field that a masked or truncated text stands for.
+     */
+    public static String condition(String field, String masked) {
+        if (!PLACEHOLDER.matcher(masked).find()) {
+            return field + " = " + literal(masked);
+        }
+        String regex =
+                SPECIAL.matcher(masked)
+                        .replaceAll("\\\\$0")
+                        .replace(NUMBER, "[0-9.]+")
+                        .replace(ID, "[\\w.@-]+")
+                        .replace(VALUE, "(?s:.+)")
+                        .replaceAll(REPLACED + "+", ".+")
+                        .replaceFirst("…$", "(?s:.*)");
+        return field + " =~ " + literal(regex);
+    }
+
+    /** A text in the quotes of TraceQL. */
+    public static String literal(String text) {
+        return new Static.StringValue(text).text();
+    }
+}
