@@ -106,7 +106,7 @@ class SpanTableTest {
     }
 
     @Test
-    void theFirstValueOfAKeyCounts() {
+    void theLastValueOfAKeyCounts() {
         AttributeColumn n = table.attribute(AttributeScope.SPAN, "n");
         assertThat(n.types())
                 .containsExactly(
@@ -115,7 +115,7 @@ class SpanTableTest {
                         ValueType.INT,
                         ValueType.NIL,
                         ValueType.STRING);
-        assertThat(n.values()[0]).isEqualTo(11);
+        assertThat(n.values()[0]).isZero();
         assertThat(table.attribute(AttributeScope.RESOURCE, "n")).isNull();
         assertThat(table.attribute(AttributeScope.INSTRUMENTATION, "lang").types()[0])
                 .isEqualTo(ValueType.STRING);
