@@ -6,6 +6,8 @@ import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.excerpt.Excerpt;
 import io.tempo.core.index.excerpt.ExcerptPart;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.sample.SamplePart;
+import io.tempo.core.index.sample.StoredSample;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.Stripes;
@@ -76,6 +78,14 @@ final class BlockIndexReader {
             }
             return Optional.empty();
         }
+    }
+
+    /** The census of the block, and where its members are. */
+    Optional<StoredSample> sample(ReadGate gate) {
+        gate.beforeRead(0);
+        Optional<StoredSample> sample = read(SamplePart::open);
+        gate.afterRead();
+        return sample;
     }
 
     /** The excerpts of the block's row groups. */

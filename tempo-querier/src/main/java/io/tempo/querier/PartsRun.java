@@ -10,8 +10,8 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.recent.BlockPart;
-import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
+import io.tempo.core.split.JoinedTable;
 import io.tempo.core.split.Place;
 import io.tempo.core.split.SplitFinder;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -19,6 +19,7 @@ import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -86,7 +87,7 @@ final class PartsRun {
         }
     }
 
-    JobResult ofRecent(Task.OfParts<?> task, List<RecentPart> parts) {
+    JobResult ofRecent(Task.OfParts<?> task, List<RecentPart> parts, TraceSubset.Copies copies) {
         job.begin(Purpose.LOOKUP, 0);
         return result(
                 switch (task) {
@@ -97,7 +98,7 @@ final class PartsRun {
                                             .map(Place::of)
                                             .map(Place::times)
                                             .reduce(Bounds::union));
-                    case Task.ReadRecent read -> spans(parts, read.ids());
+                    case Task.ReadRecent read -> spans(parts, read.ids(), copies);
                     case Task.FindSplit _ ->
                             throw new IllegalArgumentException(
                                     "only queriers search for split traces");
@@ -130,19 +131,23 @@ final class PartsRun {
         return all.slice(0, fitting);
     }
 
-    private Answer.Spans spans(List<RecentPart> parts, TraceIds ids) {
+    private Answer.Spans spans(List<RecentPart> parts, TraceIds ids, TraceSubset.Copies copies) {
         TracesData.Builder all = TracesData.newBuilder();
         long spans = 0;
         long bytes = 0;
         for (RecentPart shown : parts.reversed()) {
             RecentPart part = shown.readable();
             try {
-                List<TraceTable> tables = Place.of(part).parts(ids, job).orElseThrow();
-                spans += tables.stream().mapToLong(TraceTable::spanCount).sum();
+                List<TraceTable> tables =
+                        SampledPlace.of(part, copies).parts(ids, job).orElse(null);
+                spans +=
+                        tables == null
+                                ? MAX_SPANS + 1
+                                : tables.stream().mapToLong(TraceTable::spanCount).sum();
                 if (spans > MAX_SPANS) {
                     return tooMany();
                 }
-                for (SpanTable table : inMemory(part, tables, ids)) {
+                for (SpanTable table : inMemory(part, tables)) {
                     TracesData some =
                             TraceEncoder.toTrace(
                                     table.columns(), table.layout().spans, 0, table.spanCount());
@@ -162,13 +167,19 @@ final class PartsRun {
         return new Answer.Spans(all.build(), Optional.empty(), false);
     }
 
-    private List<SpanTable> inMemory(RecentPart part, List<TraceTable> tables, TraceIds ids)
-            throws IOException {
-        return switch (part) {
-            case LivePart _ -> tables.stream().map(SpanTable.class::cast).toList();
-            case BlockPart block ->
-                    block.reader().findTraces(ids, job).stream().map(SpanTable::new).toList();
-        };
+    private List<SpanTable> inMemory(RecentPart part, List<TraceTable> tables) throws IOException {
+        List<SpanTable> whole = new ArrayList<>();
+        for (TraceTable table : tables) {
+            if (table instanceof SpanTable copy) {
+                whole.add(copy);
+            } else {
+                ((BlockPart) part)
+                        .reader()
+                        .findTraces(JoinedTable.idsOf(table), job)
+                        .forEach(columns -> whole.add(new SpanTable(columns)));
+            }
+        }
+        return whole;
     }
 
     private static Answer.Spans tooMany() {

@@ -16,6 +16,7 @@ import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
 
 import java.io.IOException;
 import java.util.List;
@@ -129,6 +130,15 @@ public final class Querier implements JobRunner {
     }
 
     private PartSource source(PlaceShare share, JobControl control, TableRun run, Semaphore excerptBytes) {
+        if (run.copies() != TraceSubset.Copies.IGNORED) {
+            return switch (share.place()) {
+                case Scope.StoredBlock(BlockMeta meta, _, _, _) ->
+                        new SampledPlace(Place.of(store, meta), BlockIndexReader.ofStored(indexes, meta), run.copies());
+                case Scope.LocalBlock local -> SampledPlace.of(local.part(), run.copies());
+                case Scope.Partitions _ -> new RemotePlace(share, run.copies(), partitions, control, run.unreadable());
+                default -> place(share, control, run.unreadable());
+            };
+        }
         return run.usesIndex() && share.place() instanceof Scope.StoredBlock(BlockMeta meta, _, _, _)
                 ? new ExcerptedPlace(store, meta, BlockIndexReader.ofStored(indexes, meta), excerptBytes)
                 : place(share, control, run.unreadable());
@@ -139,7 +149,7 @@ public final class Querier implements JobRunner {
             case Scope.Live live -> Place.of(live.part());
             case Scope.LocalBlock local -> Place.of(local.part());
             case Scope.StoredBlock stored -> Place.of(store, stored.meta());
-            case Scope.Partitions _ -> new RemotePlace(share, partitions, control, unreadable);
+            case Scope.Partitions _ -> new RemotePlace(share, TraceSubset.Copies.IGNORED, partitions, control, unreadable);
             case Scope.Places _, Scope.Shares _ ->
                     throw new IllegalArgumentException("expected one place, got several");
         };
@@ -168,7 +178,8 @@ public final class Querier implements JobRunner {
     }
 
     private void visit(TableRun run, Scope.StoredBlock stored) {
-        if (run.isPast(stored.meta().startsByNanos())) {
+        BlockIndexReader index = BlockIndexReader.ofStored(indexes, stored.meta());
+        if (run.isPast(stored.meta().startsByNanos()) || run.addStoredCensus(index)) {
             return;
         }
         BlockReader block;
@@ -178,7 +189,7 @@ public final class Querier implements JobRunner {
             run.unreadable().add(e);
             return;
         }
-        run.visit(stored, block, BlockIndexReader.ofStored(indexes, stored.meta()));
+        run.visit(stored, block, index);
     }
 
     private void visit(TraceRun run, Scope scope) {

@@ -16,6 +16,7 @@ import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceColumns;
+import io.tempo.querier.job.TraceSubset;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +29,11 @@ import java.util.Optional;
  * @param unreadable takes what they could not read
  */
 record RemotePlace(
-        PlaceShare share, JobRunner liveStores, JobControl control, Unreadable unreadable)
+        PlaceShare share,
+        TraceSubset.Copies copies,
+        JobRunner liveStores,
+        JobControl control,
+        Unreadable unreadable)
         implements Place {
     @Override
     public Bounds times() {
@@ -57,7 +62,9 @@ record RemotePlace(
     }
 
     private <A extends Answer> List<A> ask(Task<A> task) {
-        PlannedJob all = PlannedJob.of((Scope.Partitions) share.place(), share.tenant(), task);
+        PlannedJob all =
+                PlannedJob.of((Scope.Partitions) share.place(), share.tenant(), task)
+                        .with(TraceSubset.ALL.from(copies));
         try {
             return List.of(task.answerOf(run(all)));
         } catch (SplitJobException moved) {

@@ -18,6 +18,7 @@ import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -114,6 +115,7 @@ final class ScanPlanner {
         }
         // Tags are taken from dictionaries, which also have the values of other traces.
         if (task instanceof SearchTask
+                || task instanceof CensusTask
                 || (task instanceof SeriesTask && !visitor.dependsOnParts())) {
             List<Probe> probes =
                     IntStream.range(0, filters.size())

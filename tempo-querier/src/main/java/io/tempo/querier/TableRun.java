@@ -6,6 +6,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.index.excerpt.Excerpt;
 import io.tempo.core.index.flat.FlatScan;
+import io.tempo.core.index.sample.StoredSample;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.Purpose;
@@ -19,6 +20,7 @@ import io.tempo.core.split.Place;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SampleRange;
@@ -111,6 +113,10 @@ final class TableRun {
         return visitor.isPast(endNanos);
     }
 
+    TraceSubset.Copies copies() {
+        return subset.copies();
+    }
+
     boolean usesIndex() {
         return task.usesIndex();
     }
@@ -156,6 +162,9 @@ final class TableRun {
         BlockIndexReader index = BlockIndexReader.ofLocal(local.part());
         Condition condition = task.condition();
         try {
+            if (addStoredCensus(index)) {
+                return;
+            }
             job.begin(Purpose.SCAN, LOCAL_INDEX_BYTES);
             BlockReader block = local.part().reader();
             for (int g = local.fromRowGroup(); g < local.toRowGroup(); g++) {
@@ -182,6 +191,25 @@ final class TableRun {
         int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
         for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
             visit(block, g, stored.stripes(), index);
+        }
+    }
+
+    /** Answers a census of parts from the index of a block, which its job has as a whole. */
+    boolean addStoredCensus(BlockIndexReader index) {
+        if (!(task instanceof CensusTask) || task.needsWholeTraces()) {
+            return false;
+        }
+        try {
+            job.begin(Purpose.FETCH, 0);
+            Optional<StoredSample> sample = index.sample(job);
+            sample.ifPresent(stored -> {
+                job.begin(Purpose.SCAN, stored.memoryBytes());
+                visitor.visit(stored.census());
+                steps.merge("answered from the stored census", 1, Integer::sum);
+            });
+            return sample.isPresent();
+        } finally {
+            job.end();
         }
     }
 

@@ -12,14 +12,20 @@ import io.tempo.querier.diagnosis.Changes;
 import io.tempo.querier.diagnosis.ErrorGroups;
 import io.tempo.querier.diagnosis.ErrorImpact;
 import io.tempo.querier.diagnosis.ErrorReport;
+import io.tempo.querier.diagnosis.Requests;
 import io.tempo.querier.diagnosis.SamplingReport;
 import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.TraceSource;
 import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.Explanation;
+import io.tempo.querier.frontend.QueryContext;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code /api/errors}, {@code /api/changes} and {@code /api/sampling}. */
+/** {@code /api/requests}, {@code /api/errors}, {@code /api/changes} and {@code /api/sampling}. */
 final class DiagnosisApi {
 
     private static final int DEFAULT_STEPS = 60;
@@ -45,24 +51,43 @@ final class DiagnosisApi {
     }
 
     HttpResponse sampling(ApiCall call) throws Exception {
+        Selection selection = selection(call.parameters(), call.caller());
         return response(
-                SamplingReport.of(
-                        source(call.caller()), selection(call.parameters(), call.caller())));
+                answer(
+                        api,
+                        call.caller(),
+                        selection,
+                        source -> SamplingReport.of(source, selection)));
+    }
+
+    HttpResponse requests(ApiCall call) throws Exception {
+        Selection selection = selection(call.parameters(), call.caller());
+        long step = stepSeconds(call.parameters(), selection);
+        return response(
+                answer(
+                        api,
+                        call.caller(),
+                        selection,
+                        source -> Requests.count(source, selection, step)));
     }
 
     ErrorReport errors(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
         long step = stepSeconds(parameters, selection);
-        return ErrorGroups.find(source(caller), selection, step).report();
+        return answer(
+                api, caller, selection, source -> ErrorGroups.report(source, selection, step));
     }
 
     ErrorImpact impact(String group, Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
         long step = stepSeconds(parameters, selection);
-        return ErrorGroups.find(source(caller), selection, step)
-                .impact(group)
+        return answer(
+                        api,
+                        caller,
+                        selection,
+                        source -> ErrorGroups.impact(source, selection, step, group))
                 .orElseThrow(
                         () ->
                                 new ApiException(
@@ -76,20 +101,39 @@ final class DiagnosisApi {
     ChangeReport changes(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         Selection current = selection(parameters, caller);
-        return Changes.between(
-                source(caller),
+        Selection baseline = baseline(parameters, current, caller);
+        boolean withAttributes = parameters.bool("attributes", true);
+        return answer(
+                api,
+                caller,
                 current,
-                baseline(parameters, current, caller),
-                parameters.bool("attributes", true));
+                source -> Changes.between(source, current, baseline, withAttributes));
+    }
+
+    /** Makes an answer from some traces. */
+    @FunctionalInterface
+    interface Page<T> {
+        T answer(TraceSource source) throws InterruptedException;
+    }
+
+    /** Makes an answer within the time limit of a search. */
+    static <T> T answer(ApiContext api, Caller caller, Selection selection, Page<T> page)
+            throws InterruptedException {
+        Duration timeout = api.config().search().timeout();
+        QueryContext context =
+                new QueryContext(
+                        caller,
+                        QueryContext.Operation.SEARCH,
+                        selection.query(),
+                        timeout.isZero() ? api.config().apiTimeout() : timeout,
+                        Explanation.NONE);
+        Instant now = api.clock().instant();
+        return api.frontend().page(context, queries -> page.answer(new TraceSource(queries, now)));
     }
 
     static HttpResponse response(Record answer) {
         return ResponseFormat.JSON.response(
                 HttpData.ofUtf8(JsonTrees.of(answer).toString()), List.of());
-    }
-
-    private FrontendTraces source(Caller caller) {
-        return new FrontendTraces(api, caller);
     }
 
     /** Query and time range are read and limited as those of a search. */

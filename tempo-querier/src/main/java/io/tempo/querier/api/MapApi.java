@@ -3,25 +3,13 @@ package io.tempo.querier.api;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.QueryParams;
 
-import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.model.TraceId;
-import io.tempo.core.search.TraceMatch;
-import io.tempo.core.traceql.metrics.Series;
-import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.api.mcp.Tool;
-import io.tempo.querier.diagnosis.SamplingReport;
 import io.tempo.querier.diagnosis.Selection;
-import io.tempo.querier.diagnosis.TraceSource;
 import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.map.MapBuilder;
-import io.tempo.querier.map.MapSource;
 import io.tempo.querier.map.ServiceMap;
 
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** {@code /api/map}, and the same as a tool of a language model. */
 final class MapApi {
@@ -62,17 +50,20 @@ final class MapApi {
         boolean links = parameters.bool("links", true);
         Selection traces = selection(parameters, caller);
 
-        FrontendTraces source = new FrontendTraces(api, caller);
-        boolean sampled =
-                calls && SamplingReport.of(source, traces.everything()).withThreshold() > 0;
-        MapBuilder map = new MapBuilder(new Queries(source.withWholeBudget(), sampled), traces);
-        if (calls) {
-            map.addCalls(api.clock().instant());
-        }
-        if (links) {
-            map.addLinks();
-        }
-        return map.build();
+        return DiagnosisApi.answer(
+                api,
+                caller,
+                traces,
+                source -> {
+                    MapBuilder map = new MapBuilder(source, traces);
+                    if (calls) {
+                        map.addCalls(source.now());
+                    }
+                    if (links) {
+                        map.addLinks();
+                    }
+                    return map.build();
+                });
     }
 
     /** Query and time range are read and limited as those of a metrics query. */
@@ -90,45 +81,5 @@ final class MapApi {
                 parsed.query(),
                 parsed.axis().startNanos() / SECOND,
                 Math.ceilDiv(parsed.axis().endNanos(), SECOND));
-    }
-
-    private static final class Queries implements MapSource {
-        private final FrontendTraces source;
-        private final String hints;
-        private final Set<String> warnings = new LinkedHashSet<>();
-
-        Queries(FrontendTraces source, boolean sampled) {
-            this.source = source;
-            this.hints = sampled ? " with (extrapolate=true)" : "";
-            if (sampled) {
-                warnings.add(
-                        "These traces were sampled. The figures estimate all calls by the threshold"
-                                + " in the trace state");
-            }
-        }
-
-        @Override
-        public List<Series> measure(Selection query) throws InterruptedException {
-            TimeAxis axis =
-                    TimeAxis.instant(query.startSeconds() * SECOND, query.endSeconds() * SECOND);
-            MetricsAnswer answer = source.metrics(query.query() + hints, axis, 0);
-            MetricsApi.warning(answer).ifPresent(warnings::add);
-            return answer.series();
-        }
-
-        @Override
-        public List<TraceMatch> search(Selection query, int limit) throws InterruptedException {
-            return source.newest(new TraceSource.Search(query, limit, 1));
-        }
-
-        @Override
-        public TracesData trace(TraceId id, Selection range) throws InterruptedException {
-            return source.trace(id, range);
-        }
-
-        @Override
-        public List<String> warnings() {
-            return List.copyOf(warnings);
-        }
     }
 }

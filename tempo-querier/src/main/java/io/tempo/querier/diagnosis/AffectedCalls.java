@@ -1,18 +1,22 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.census.Stratum;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.names.Operations;
-import io.tempo.querier.frontend.SampleExtent;
+import io.tempo.core.traceql.metrics.TimeAxis;
 
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /** The slow or failed calls of a difference, against the other calls of the same operation. */
 final class AffectedCalls {
 
-    private static final int SAMPLE_SIZE = 60;
+    private static final int SAMPLE_SIZE = 150;
     private static final int MAX_FIELDS = 2;
 
     /** Of the affected calls, for a value that they share. */
@@ -63,36 +67,43 @@ final class AffectedCalls {
     /**
      * The attributes that set them apart in the time of a selection, the largest difference first.
      */
-    List<ErrorImpact.Field> shared(Selection selection, boolean weighted)
-            throws InterruptedException {
+    List<ErrorImpact.Field> shared(Population population) throws InterruptedException {
         ExamplePaths paths = new ExamplePaths();
-        paths.add(source.trace(example.trace(), selection), example.example().spanID());
+        paths.add(
+                source.trace(example.trace(), population.selection()), example.example().spanID());
         if (paths.fields().isEmpty()) {
             return List.of();
         }
-        Selection traces = selection.everything();
-        double requests =
-                difference.nodes().stream()
-                        .mapToDouble(node -> node.totalRequests(CallNode.Side.CURRENT))
-                        .sum();
-        // If the share of the data that has so many calls has no others, all calls are affected.
-        double maxShare = weighted ? 1 : Math.min(1, 10.0 * SAMPLE_SIZE / requests);
-        Sample.Request hit =
-                new Sample.Request(
-                        traces.spans("{ " + affected + " }", paths.select()),
-                        Optional.of(DetailsHint.CAUSE).filter(_ -> weighted),
-                        SAMPLE_SIZE,
-                        1,
-                        new SampleExtent(0, 1, requests));
-        Sample.Request rest =
-                hit.of(traces.spans("{ " + others + " }", paths.select()))
-                        .from(new SampleExtent(0, maxShare, requests));
-        Both<Sample> samples =
-                Both.atOnce(() -> Sample.draw(source, hit), () -> Sample.draw(source, rest));
-        return FieldShares.distinctive(paths.fields(), samples.first(), samples.second())
+        Population traces = population.everything();
+        return FieldShares.distinctive(
+                        paths.fields(), draw(traces, affected, paths), draw(traces, others, paths))
                 .filter(field -> field.values().getFirst().share() >= MIN_SHARE)
                 .limit(MAX_FIELDS)
                 .toList();
+    }
+
+    private List<WeightedTrace> draw(Population traces, String condition, ExamplePaths paths)
+            throws InterruptedException {
+        boolean fails = difference.kind() == Difference.Kind.ERRORS && condition.equals(affected);
+        List<Operation> entries =
+                difference.nodes().stream()
+                        .flatMap(node -> Stream.of(node.operation(), node.root().operation()))
+                        .toList();
+        ToIntFunction<Stratum> sizes =
+                fails
+                        ? stratum ->
+                                stratum.kind() == Stratum.Kind.ERROR
+                                                && difference.operation().isOf(stratum)
+                                        ? SAMPLE_SIZE
+                                        : 0
+                        : traces.sizesOf(entries, SAMPLE_SIZE);
+        return traces.draw(
+                        sizes,
+                        new Sample.Request(
+                                traces.selection().spans("{ " + condition + " }", paths.select()),
+                                Optional.of(DetailsHint.CAUSE).filter(_ -> traces.isWeighted()),
+                                1))
+                .traces();
     }
 
     /** Whether about as large a share of the calls was affected before the time of a selection. */
@@ -104,12 +115,8 @@ final class AffectedCalls {
                         selection.startSeconds()
                                 - Math.min(USUAL_TIME, selection.startSeconds() / step) * step,
                         selection.endSeconds());
-        Both<double[]> counts =
-                Both.atOnce(
-                        () -> SpanCounts.overTime(source, time, affected, true, step),
-                        () -> SpanCounts.overTime(source, time, all, true, step));
-        double[] hit = counts.first();
-        double[] calls = counts.second();
+        double[] hit = count(affected, time, step);
+        double[] calls = count(all, time, step);
         int now = hit.length - 1;
         // An outage that began a little earlier is not usual, so only the first half counts.
         int from = (int) Arrays.stream(calls, 0, now).takeWhile(count -> count == 0).count();
@@ -118,5 +125,32 @@ final class AffectedCalls {
         return hitBefore >= RankTest.MIN_VALUES
                 && hit[now] * Arrays.stream(calls, from, to).sum()
                         < MIN_GROWTH * hitBefore * calls[now];
+    }
+
+    /** The spans in each step, with those that sampling has dropped. */
+    private double[] count(String condition, Selection time, long stepSeconds)
+            throws InterruptedException {
+        long step = TimeUnit.SECONDS.toNanos(stepSeconds);
+        long start = TimeUnit.SECONDS.toNanos(time.startSeconds());
+        TimeAxis axis =
+                new TimeAxis(
+                        start,
+                        start + step * Math.ceilDiv(time.seconds(), stepSeconds),
+                        step,
+                        true);
+        return source
+                .metrics(
+                        "{ " + condition + " } | count_over_time() with (extrapolate=true)",
+                        axis,
+                        false)
+                .series()
+                .stream()
+                .map(
+                        series ->
+                                Arrays.stream(series.values())
+                                        .map(count -> Double.isNaN(count) ? 0 : count)
+                                        .toArray())
+                .findFirst()
+                .orElse(new double[axis.intervals()]);
     }
 }

@@ -79,9 +79,25 @@ final class CallTree {
         for (WeightedTrace request : traffic.traces()) {
             // A lone call that is usually answered is a request to a service that is down.
             if (requested.isEmpty() || requested.contains(request.root())) {
-                add(side, request, representatives.contains(request.trace().traceId()));
+                add(
+                        side,
+                        request,
+                        representatives.contains(request.trace().traceId())
+                                && !(traffic.mayLackParts(request) && lacksCallee(request)));
             }
         }
+    }
+
+    /**
+     * Whether a call that succeeded has no answer, although other traces have one for such calls.
+     */
+    private boolean lacksCallee(WeightedTrace request) {
+        return request.trace().details().calls().stream()
+                .anyMatch(
+                        call ->
+                                call.getCallee().isEmpty()
+                                        && call.getFailed() == 0
+                                        && operationOf(call).isEdge());
     }
 
     private static boolean isBackground(WeightedTrace request) {

@@ -7,7 +7,6 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toList;
 
-import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.names.Operations;
@@ -28,11 +27,7 @@ import java.util.stream.Stream;
  */
 public final class Changes {
 
-    private static final int SAMPLE_SIZE = 1000;
     private static final int MAX_FINDINGS = 20;
-
-    /** Attributes are drawn from at most so many times the data of the uniform sample. */
-    private static final int ATTRIBUTE_DATA_FACTOR = 4;
 
     /** With fewer traces on a side, even large differences may be chance. */
     private static final int FEW_TRACES = 10;
@@ -50,30 +45,19 @@ public final class Changes {
     public static ChangeReport between(
             TraceSource source, Selection current, Selection baseline, boolean withAttributes)
             throws InterruptedException {
-        Sides sides = new Sides(source, current, baseline);
-        Sides.Samples uniform =
-                sides.draw(new Sample.Request(current, DetailsHint.CALLS, SAMPLE_SIZE, 1));
-        StratifiedSample ofCurrent = new StratifiedSample(uniform.current());
-        StratifiedSample ofBaseline = new StratifiedSample(uniform.baseline());
+        Sides sides = Sides.of(source, current, baseline);
+        Traffic now = sides.now();
+        Traffic before = sides.before();
         boolean canNarrow = current.canBeNarrowed() && baseline.canBeNarrowed();
-        boolean isSampled =
-                uniform.current().size().sampled() || uniform.baseline().size().sampled();
-        GrowingErrors.Result counted =
-                canNarrow && isSampled
-                        ? new GrowingErrors(sides, ofCurrent, ofBaseline).draw()
-                        : GrowingErrors.Result.NONE;
-        List<String> warnings = new ArrayList<>(counted.warnings());
-        Fragments fragments = new Fragments(source.now());
-        Traffic now = new Traffic(ofCurrent, fragments);
-        Traffic before = new Traffic(ofBaseline, fragments);
+        List<String> warnings = new ArrayList<>();
         CallTree tree = new CallTree(now, before);
         List<Difference> differences =
                 new ArrayList<>(
                         before.traces().isEmpty()
                                 ? List.of()
-                                : Differences.in(tree, counted.traffic()));
+                                : Differences.in(tree, sides::growthOf));
         if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
-            differences.addAll(RequestRates.in(sides, tree, now, before));
+            differences.addAll(RequestRates.in(sides, tree));
         }
         List<List<Difference>> ranked = byOperation(differences);
         List<List<Difference>> shown = ranked.subList(0, Math.min(MAX_FINDINGS, ranked.size()));
@@ -85,18 +69,22 @@ public final class Changes {
                         shown.stream().map(one -> one.getFirst().nodes().getFirst()).toList(),
                         ServiceNames.of(source, current, both));
         warnings.addAll(ManyNames.warnings(both, rows.services));
-        List<ChangeReport.Finding> findings =
-                findings(sides, shown, rows, !WeightedTrace.samplingNote(now.traces()).isEmpty());
+        List<ChangeReport.Finding> findings = findings(sides, shown, rows);
+        List<Operation> roots =
+                shown.stream()
+                        .limit(EXAMINED)
+                        .flatMap(one -> one.getFirst().nodes().stream())
+                        .map(node -> node.root().operation())
+                        .toList();
+        List<ErrorImpact.Field> attributes =
+                withAttributes && canNarrow
+                        ? DifferingAttributes.of(sides, findings, roots)
+                        : List.of();
         warnings.addAll(warnings(tree, now, before));
         return new ChangeReport(
                 findings,
                 ranked.size() - shown.size(),
-                withAttributes && canNarrow
-                        ? DifferingAttributes.of(
-                                sides,
-                                findings,
-                                Math.min(1, ATTRIBUTE_DATA_FACTOR * uniform.current().dataShare()))
-                        : List.of(),
+                attributes,
                 side(current, now),
                 side(baseline, before),
                 rows.rows(),
@@ -119,8 +107,7 @@ public final class Changes {
 
     /** A query for slow or failed requests also selects those that are always so. */
     private static List<ChangeReport.Finding> findings(
-            Sides sides, List<List<Difference>> ranked, TreeRows rows, boolean weighted)
-            throws InterruptedException {
+            Sides sides, List<List<Difference>> ranked, TreeRows rows) throws InterruptedException {
         boolean selects = !sides.current().query().equals(sides.baseline().query());
         List<ChangeReport.Finding> findings = new ArrayList<>();
         for (List<Difference> ofOperation : ranked) {
@@ -133,7 +120,7 @@ public final class Changes {
                             : finding(
                                     ofOperation,
                                     rows,
-                                    calls.get().shared(sides.current(), weighted),
+                                    calls.get().shared(sides.now().population()),
                                     selects && calls.get().areUsual(sides.current())));
         }
         return findings;
@@ -235,7 +222,9 @@ public final class Changes {
                     "Of traces with more than %d different call paths, the deepest were left out."
                             .formatted(TraceDetails.MAX_CALLS));
         }
-        Stream.concat(current.warnings().stream(), baseline.warnings().stream())
+        Stream.concat(
+                        current.population().warnings().stream(),
+                        baseline.population().warnings().stream())
                 .distinct()
                 .forEach(warnings::add);
         return warnings;

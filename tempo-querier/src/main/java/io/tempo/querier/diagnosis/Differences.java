@@ -14,10 +14,10 @@ import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
 
 /** Finds the differences in a call tree, and tells causes from their consequences. */
 final class Differences {
@@ -30,8 +30,8 @@ final class Differences {
 
     private Differences() {}
 
-    /** The traffic is as in {@link GrowingErrors.Result}. */
-    static List<Difference> in(CallTree tree, Map<Stratum, Double> traffic) {
+    /** The traffic is as in {@link Sides#growthOf}. */
+    static List<Difference> in(CallTree tree, ToDoubleFunction<Operation> traffic) {
         List<Difference> found = new ArrayList<>();
         List<Difference> likely = new ArrayList<>();
         for (OperationNodes nodes :

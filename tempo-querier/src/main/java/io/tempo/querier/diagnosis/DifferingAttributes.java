@@ -2,10 +2,11 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.model.TraceId;
-import io.tempo.querier.frontend.SampleExtent;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * Finds the values, such as a version or a tenant, that set the requests of findings apart from the
@@ -20,7 +21,7 @@ final class DifferingAttributes {
 
     /** The largest difference first. */
     static List<ErrorImpact.Field> of(
-            Sides sides, List<ChangeReport.Finding> findings, double maxDataShare)
+            Sides sides, List<ChangeReport.Finding> findings, List<Operation> roots)
             throws InterruptedException {
         ExamplePaths paths = new ExamplePaths();
         for (ChangeReport.Example example :
@@ -36,17 +37,38 @@ final class DifferingAttributes {
         if (paths.fields().isEmpty()) {
             return List.of();
         }
-        Sides spans = sides.spans(paths.filter(), paths.select());
-        Sides.Samples samples =
-                spans.draw(
-                        new Sample.Request(
-                                        spans.current(),
-                                        DetailsHint.CAUSE,
-                                        FieldShares.SAMPLE_SIZE,
-                                        FieldShares.SPANS_PER_TRACE)
-                                .from(new SampleExtent(0, maxDataShare, 0)));
-        return FieldShares.distinctive(paths.fields(), samples.current(), samples.baseline())
+        List<WeightedTrace> current = draw(sides.now().population(), paths, roots);
+        List<WeightedTrace> baseline = draw(sides.before().population(), paths, roots);
+        Set<TraceId> shared =
+                sides.current().overlaps(sides.baseline())
+                        ? sides.now()
+                                .population()
+                                .among(baseline, sides.before().population().copies())
+                        : Set.of();
+        return FieldShares.distinctive(
+                        paths.fields(),
+                        current,
+                        baseline.stream()
+                                .filter(one -> !shared.contains(one.trace().traceId()))
+                                .toList())
                 .limit(MAX_FIELDS)
                 .toList();
+    }
+
+    private static List<WeightedTrace> draw(
+            Population side, ExamplePaths paths, List<Operation> roots)
+            throws InterruptedException {
+        return side.draw(
+                        side.isCounted()
+                                ? side.sizesOf(roots, FieldShares.SAMPLE_SIZE)
+                                : side.sizes(
+                                        2 * FieldShares.SAMPLE_SIZE,
+                                        FieldShares.SAMPLE_SIZE / 5,
+                                        0),
+                        new Sample.Request(
+                                side.selection().spans(paths.filter(), paths.select()),
+                                Optional.of(DetailsHint.CAUSE),
+                                FieldShares.SPANS_PER_TRACE))
+                .traces();
     }
 }

@@ -6,9 +6,9 @@ import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 import io.tempo.core.cause.Outcome;
 
 import java.util.DoubleSummaryStatistics;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
@@ -33,9 +33,9 @@ final class ErrorChange {
     /**
      * The change of an operation's pooled nodes, if chance does not explain it.
      *
-     * @param traffic as in {@link GrowingErrors.Result}
+     * @param traffic as in {@link Sides#growthOf}
      */
-    static Optional<Difference> of(OperationNodes operation, Map<Stratum, Double> traffic) {
+    static Optional<Difference> of(OperationNodes operation, ToDoubleFunction<Operation> traffic) {
         OperationNodes nodes =
                 operation.where(
                         node ->
@@ -102,7 +102,7 @@ final class ErrorChange {
     }
 
     private static boolean isConfirmed(
-            OperationNodes nodes, boolean more, Map<Stratum, Double> traffic) {
+            OperationNodes nodes, boolean more, ToDoubleFunction<Operation> traffic) {
         if (more && nodes.nodes().stream().anyMatch(ErrorChange::isNewAndFails)) {
             return true;
         }
@@ -132,8 +132,9 @@ final class ErrorChange {
      * Whether the errors have grown more than the counted calls. The test of shares must estimate
      * the calls, and so misses a small outage if few successes happen to be drawn.
      */
-    private static boolean outgrowsTraffic(OperationNodes nodes, Map<Stratum, Double> traffic) {
-        double exposure = traffic.getOrDefault(Stratum.of(nodes.first().operation()), 0.0);
+    private static boolean outgrowsTraffic(
+            OperationNodes nodes, ToDoubleFunction<Operation> traffic) {
+        double exposure = traffic.applyAsDouble(nodes.first().operation());
         DoubleSummaryStatistics current = errorWeights(nodes, CURRENT);
         DoubleSummaryStatistics baseline = errorWeights(nodes, BASELINE);
         // Only the drawn traces are evidence, not those that they stand for.

@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.summingDouble;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.model.Conventions;
+import io.tempo.core.census.Stratum;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.Masks;
@@ -22,11 +22,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /** The requests that have one error. Not thread-safe. */
 final class ErrorGroup {
@@ -42,8 +42,15 @@ final class ErrorGroup {
 
     private UnaryOperator<String> services = Services::nameIn;
 
-    /** The error in one trace. */
-    record Occurrence(WeightedTrace request, TraceCause error) {
+    /**
+     * The error in one trace.
+     *
+     * @param drawn the stratum whose count it has a share of
+     * @param isExact whether that share is no estimate, since all of the stratum are examined or
+     *     alike
+     */
+    record Occurrence(
+            WeightedTrace request, TraceCause error, Sample.Drawn drawn, boolean isExact) {
 
         TraceMatch trace() {
             return request.trace();
@@ -68,9 +75,7 @@ final class ErrorGroup {
         }
 
         long startMillis() {
-            // Queriers of earlier releases do not send the start of the span.
-            long start = error.getStartTimeUnixNano();
-            return Figures.unixMillis(start == 0 ? trace().startNanos() : start);
+            return Figures.unixMillis(error.getStartTimeUnixNano());
         }
 
         /** An error shows when its span ends, which for a long job is hours after its start. */
@@ -82,15 +87,14 @@ final class ErrorGroup {
             return request.name();
         }
 
-        /**
-         * Whether the span ran in a time range, which a wrong clock elsewhere in the trace may
-         * span.
-         */
-        boolean isIn(Selection range) {
-            long end = error.getEndTimeUnixNano();
-            return end == 0
-                    || (startMillis() / 1000 <= range.endSeconds()
-                            && Figures.unixMillis(end) / 1000 >= range.startSeconds());
+        /** When the errors ended that it stands for, as far as that is known. */
+        LongStream endsMillis() {
+            return isExact && !drawn.isComplete()
+                    ? LongStream.of(
+                            endMillis(),
+                            1000 * drawn.tally().firstSecond(),
+                            1000 * drawn.tally().lastSecond())
+                    : LongStream.of(endMillis());
         }
     }
 
@@ -126,15 +130,12 @@ final class ErrorGroup {
     }
 
     long requests() {
-        return Math.round(occurrences().stream().mapToDouble(Occurrence::weight).sum());
+        return Count.of(occurrences()).rounded();
     }
 
     long requests(Outcome outcome) {
-        return Math.round(
-                occurrences().stream()
-                        .filter(one -> one.outcome() == outcome)
-                        .mapToDouble(Occurrence::weight)
-                        .sum());
+        return Count.of(occurrences().stream().filter(one -> one.outcome() == outcome).toList())
+                .rounded();
     }
 
     /** The TraceQL filter for its spans. */
@@ -178,20 +179,9 @@ final class ErrorGroup {
                 .collect(Collectors.joining(") || (", "{ (", ") }"));
     }
 
-    /** Where its spans are counted. */
-    Stratum stratum() {
-        if (lacksRoute()) {
-            return Stratum.of(mostFrequent(one -> one.request().root()).getFirst().getKey())
-                    .with(Stratum.Spans.REFUSED);
-        }
-        boolean refused =
-                Conventions.ofHttpStatus(key.code())
-                        .or(() -> Conventions.ofRpcStatus(key.code()))
-                        .equals(Optional.of(SpanOutcome.REFUSED));
-        return new Stratum(
-                key.service(),
-                key.operation(),
-                refused ? Stratum.Spans.REFUSED : Stratum.Spans.FAILED);
+    /** Where it is counted. */
+    Set<Stratum> strata() {
+        return occurrences().stream().map(one -> one.drawn().stratum()).collect(Collectors.toSet());
     }
 
     /** Newest first. */
@@ -205,20 +195,20 @@ final class ErrorGroup {
         List<Occurrence> newest = newest();
         List<ErrorReport.Message> messages =
                 mostFrequent(occurrence -> occurrence.error().getMessage()).stream()
-                        .map(e -> new ErrorReport.Message(e.getKey(), Math.round(e.getValue())))
+                        .map(e -> new ErrorReport.Message(e.getKey(), rounded(e.getValue())))
                         .toList();
         List<Map.Entry<String, Double>> peers = mostFrequent(one -> one.error().getPeer());
         String peer = peers.size() == 1 ? peers.getFirst().getKey() : key.peer();
         List<Map.Entry<String, Double>> owners = mostFrequent(one -> one.error().getServiceName());
         LongSummaryStatistics ends =
                 newest.stream()
-                        .mapToLong(
-                                one ->
-                                        Math.min(
-                                                one.endMillis(),
-                                                Math.max(
-                                                        one.startMillis(),
-                                                        1000 * selection.endSeconds())))
+                        .flatMapToLong(Occurrence::endsMillis)
+                        .map(
+                                end ->
+                                        Math.clamp(
+                                                end,
+                                                1000 * selection.startSeconds(),
+                                                1000 * selection.endSeconds() + 999))
                         .summaryStatistics();
         return new ErrorReport.Group(
                 key.id(),
@@ -238,6 +228,7 @@ final class ErrorGroup {
                 requests(Outcome.CANCELLED),
                 requests(Outcome.BACKGROUND),
                 lacksRoute() || requests(Outcome.BACKGROUND) == requests(),
+                Count.of(occurrences()).isEstimate(),
                 trend,
                 counts,
                 ends.getMin(),
@@ -278,7 +269,16 @@ final class ErrorGroup {
         return new ErrorReport.Root(
                 services.apply(root.getKey().service()),
                 root.getKey().name(),
-                Math.round(root.getValue()));
+                rounded(root.getValue()));
+    }
+
+    /** A part of its requests, which is an estimate unless it is all, or all were examined. */
+    private long rounded(double part) {
+        boolean isAll = Math.round(part) == Math.round(Count.of(occurrences()).value());
+        return isAll
+                ? requests()
+                : Count.of(part, occurrences().stream().allMatch(one -> one.weight() == 1))
+                        .rounded();
     }
 
     private static ErrorReport.Example example(Occurrence occurrence) {

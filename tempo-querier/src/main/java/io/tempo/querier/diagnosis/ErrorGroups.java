@@ -1,11 +1,9 @@
 package io.tempo.querier.diagnosis;
 
-import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.model.TraceId;
-import io.tempo.querier.frontend.SampleExtent;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.tempopb.TraceCause;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,17 +12,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Groups the errors in a selection of traces by where and how they began. Counts of all spans say
- * which operations fail and how often; traces are drawn for each of them to say why. Not
- * thread-safe.
+ * Groups the errors in a selection of traces by where and how they began. The census says which
+ * errors there are and how often; their members say what they are. Not thread-safe.
  */
 public final class ErrorGroups {
 
-    private static final int SAMPLE_SIZE = 2000;
     private static final int MAX_GROUPS = 100;
 
     /**
@@ -32,112 +29,49 @@ public final class ErrorGroups {
      */
     private static final int MAX_MESSAGES_APART = 8;
 
-    /** Enough to tell the main reasons of an operation's errors apart. */
-    private static final int TRACES_PER_OPERATION = 10;
-
-    private final TraceSource source;
-    private final Selection selection;
-    private final boolean isSampled;
-    private final long stepSeconds;
-
-    /** Of the errors in each step; none if the traces are all there are. */
-    private final SpanCounts steps;
-
-    private final List<String> warnings = new ArrayList<>();
-    private final List<WeightedTrace> traces;
+    private final Population population;
+    private final Occurrences errors;
     private final List<ErrorGroup> groups;
-    private final long incompleteRequests;
+    private final List<String> warnings;
 
-    private ErrorGroups(TraceSource source, Selection selection, long stepSeconds)
-            throws InterruptedException {
-        this.source = source;
-        this.stepSeconds = stepSeconds;
-        this.selection = selection;
-        StratifiedSample sample = new StratifiedSample(drawUniform());
-        isSampled = sample.uniform().size().sampled();
-        steps = isSampled ? SpanCounts.ofErrors(source, selection, stepSeconds) : SpanCounts.NONE;
-        Optional<RareMessages> rare =
-                isSampled ? Optional.of(drawRareErrors(sample)) : Optional.empty();
-        warnings.addAll(sample.warnings());
-        List<ErrorGroup.Occurrence> all =
-                sample.traces().stream()
-                        .flatMap(ErrorGroups::errorsOf)
-                        .filter(one -> one.isIn(selection))
-                        .toList();
-        List<ErrorGroup.Occurrence> origins =
-                all.stream().filter(new Fragments(source.now()).passedOn(all).negate()).toList();
-        traces = requestsOf(all);
-        incompleteRequests = total(traces.stream()) - total(requestsOf(origins).stream());
-        groups = group(origins);
-        UnaryOperator<String> services = ServiceNames.of(source, selection, traces);
+    /** The traces whose errors all began in spans that have not arrived. */
+    private final Count incompleteRequests;
+
+    private ErrorGroups(Population population) throws InterruptedException {
+        this.population = population;
+        errors = new Occurrences(population);
+        Predicate<TraceCause> passedOn =
+                new Fragments(population.source().now()).passedOn(errors.all());
+        groups = group(errors.all().stream().filter(one -> !passedOn.test(one.error())).toList());
+        incompleteRequests =
+                errors.count(
+                        request -> request.trace().details().errors().stream().allMatch(passedOn));
+        UnaryOperator<String> services =
+                ServiceNames.of(population.source(), population.selection(), errors.traces());
         groups.forEach(group -> group.showServices(services));
-        warnings.addAll(ManyNames.warnings(traces, services));
-        rare.flatMap(messages -> messages.warning(groups)).ifPresent(warnings::add);
+        warnings = ManyNames.warnings(errors.traces(), services);
     }
 
-    /** Searches for the errors, and counts them in steps of this length. */
-    public static ErrorGroups find(TraceSource source, Selection selection, long stepSeconds)
+    /** The groups with their counts in steps of a length, each compared with the time before. */
+    public static ErrorReport report(TraceSource source, Selection selection, long stepSeconds)
             throws InterruptedException {
-        return new ErrorGroups(source, selection, stepSeconds);
+        return new ErrorGroups(Population.of(source, selection, stepSeconds, Kind.ERROR)).report();
     }
 
-    private Sample drawUniform() throws InterruptedException {
-        Sample.Request request = request(SpanOutcome.ANY_ERROR, SAMPLE_SIZE);
-        Sample some = Sample.draw(source, request);
-        // If all traces may fit, they are all read, however much data they are spread over.
-        boolean mayFit =
-                some.dataShare() < 1 && some.size().total() <= SAMPLE_SIZE + SAMPLE_SIZE / 4;
-        return mayFit ? Sample.draw(source, request.from(new SampleExtent(1, 1, 0))) : some;
-    }
-
-    private RareMessages drawRareErrors(StratifiedSample sample) throws InterruptedException {
-        // The last step may reach beyond the range.
-        SpanCounts counts =
-                selection.seconds() % stepSeconds == 0
-                        ? steps
-                        : SpanCounts.ofErrors(source, selection, selection.seconds());
-        List<Stratum> left =
-                sample.fill(
-                        counts.strata(),
-                        counts,
-                        TRACES_PER_OPERATION,
-                        1,
-                        (strata, size, extent) ->
-                                Sample.draw(
-                                        source,
-                                        request(Stratum.condition(strata), size).from(extent)));
-        RareMessages messages = new RareMessages(source, selection, sample);
-        Optional<String> rare = messages.condition();
-        if (rare.isPresent()) {
-            Sample.Request all = request(rare.get(), SAMPLE_SIZE).from(new SampleExtent(1, 1, 0));
-            sample.add(Sample.draw(source, all), List.of());
+    /** Who is hit by the group with an id; empty if there is no such group. */
+    public static Optional<ErrorImpact> impact(
+            TraceSource source, Selection selection, long stepSeconds, String id)
+            throws InterruptedException {
+        Population population =
+                Population.of(source, selection, stepSeconds, Kind.TRACE, Kind.ERROR, Kind.ENTRY);
+        for (ErrorGroup group : new ErrorGroups(population).groups) {
+            if (group.key().id().equals(id)) {
+                return Optional.of(
+                        new ImpactSearch(population, group)
+                                .run(new ErrorTimeline(population).describe(group)));
+            }
         }
-        if (selection.canBeCounted()) {
-            sample.calibrate(counts);
-        }
-        warnings.addAll(counts.warnings());
-        warnings.addAll(StratifiedSample.unexplained(left));
-        return messages;
-    }
-
-    private Sample.Request request(String condition, int size) {
-        return new Sample.Request(
-                selection.spans("{ " + condition + " }"), DetailsHint.ERRORS, size, 1);
-    }
-
-    private static Stream<ErrorGroup.Occurrence> errorsOf(WeightedTrace request) {
-        return request.trace().details().errors().stream()
-                .map(error -> new ErrorGroup.Occurrence(request, error));
-    }
-
-    private static List<WeightedTrace> requestsOf(List<ErrorGroup.Occurrence> errors) {
-        Map<TraceId, WeightedTrace> byId = new LinkedHashMap<>();
-        errors.forEach(one -> byId.put(one.trace().traceId(), one.request()));
-        return List.copyOf(byId.values());
-    }
-
-    private static long total(Stream<WeightedTrace> requests) {
-        return Math.round(requests.mapToDouble(WeightedTrace::weight).sum());
+        return Optional.empty();
     }
 
     private static List<ErrorGroup> group(List<ErrorGroup.Occurrence> errors) {
@@ -181,53 +115,33 @@ public final class ErrorGroups {
                 .toList();
     }
 
-    /** The groups, each compared with the time before. */
-    public ErrorReport report() throws InterruptedException {
-        long total = total(traces.stream());
+    private ErrorReport report() throws InterruptedException {
+        Count total = errors.count(_ -> true);
+        int examined = errors.traces().size();
+        List<ErrorReport.Group> described =
+                groups.isEmpty()
+                        ? List.of()
+                        : groups.stream()
+                                .map(new ErrorTimeline(population)::describe)
+                                .sorted(
+                                        Comparator.comparing(ErrorReport.Group::noise)
+                                                .thenComparing(group -> group.trend().isEmpty()))
+                                .limit(MAX_GROUPS)
+                                .toList();
         return new ErrorReport(
-                requests(Outcome.FAILED),
-                requests(Outcome.REFUSED),
-                requests(Outcome.HANDLED),
-                requests(Outcome.UNDECIDED),
-                requests(Outcome.CANCELLED),
-                requests(Outcome.BACKGROUND),
-                incompleteRequests,
-                new SampleSize(traces.size(), total, total > traces.size() || isSampled),
-                selection.startSeconds() * 1000,
-                stepSeconds * 1000,
-                described(groups).stream()
-                        .sorted(
-                                Comparator.comparing(ErrorReport.Group::noise)
-                                        .thenComparing(group -> group.trend().isEmpty()))
-                        .limit(MAX_GROUPS)
-                        .toList(),
-                Math.max(0, groups.size() - MAX_GROUPS),
-                warnings.stream().distinct().toList());
-    }
-
-    private List<ErrorReport.Group> described(List<ErrorGroup> some) throws InterruptedException {
-        if (some.isEmpty()) {
-            return List.of();
-        }
-        SpanCounts own = selection.canBeCounted() ? steps : SpanCounts.NONE;
-        return some.stream()
-                .map(new ErrorTimeline(source, selection, stepSeconds, own, traces)::describe)
-                .toList();
-    }
-
-    private long requests(Outcome outcome) {
-        return total(traces.stream().filter(one -> one.outcome() == outcome));
-    }
-
-    /** Searches for who is hit by the group with an id; empty if there is no such group. */
-    public Optional<ErrorImpact> impact(String id) throws InterruptedException {
-        for (ErrorGroup group : groups) {
-            if (group.key().id().equals(id)) {
-                return Optional.of(
-                        new ImpactSearch(source, selection, group)
-                                .run(described(List.of(group)).getFirst()));
-            }
-        }
-        return Optional.empty();
+                errors.count(Outcome.FAILED).rounded(),
+                errors.count(Outcome.REFUSED).rounded(),
+                errors.count(Outcome.HANDLED).rounded(),
+                errors.count(Outcome.UNDECIDED).rounded(),
+                errors.count(Outcome.CANCELLED).rounded(),
+                errors.count(Outcome.BACKGROUND).rounded(),
+                incompleteRequests.rounded(),
+                total.isEstimate(),
+                new SampleSize(examined, total.rounded(), total.rounded() > examined),
+                population.selection().startSeconds() * 1000,
+                population.census().plan().stepSeconds() * 1000,
+                described,
+                groups.size() - described.size(),
+                Stream.concat(population.warnings().stream(), warnings.stream()).toList());
     }
 }

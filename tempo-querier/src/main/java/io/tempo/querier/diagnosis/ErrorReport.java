@@ -3,12 +3,14 @@ package io.tempo.querier.diagnosis;
 import java.util.List;
 
 /**
- * The errors in a selection of traces. All counts are of traces, and estimates if it is sampled.
+ * The errors in a selection of traces. All counts are of traces.
  *
  * @param failedRequests this and the next four: by {@link io.tempo.core.cause.Outcome}
  * @param backgroundTraces lone calls and connections with errors, which are no requests
  * @param incompleteRequests those that are in no group, because the span in which their error began
  *     has not arrived
+ * @param estimated whether some of these figures come from the sample
+ * @param sample the messages and roots of a group are estimates if it is sampled
  * @param groups new and growing ones first, then those that make requests fail, then the most
  *     frequent; noise last
  */
@@ -20,6 +22,7 @@ public record ErrorReport(
         long cancelledRequests,
         long backgroundTraces,
         long incompleteRequests,
+        boolean estimated,
         SampleSize sample,
         long startUnixMs,
         long stepMs,
@@ -38,6 +41,7 @@ public record ErrorReport(
      * @param undecided the other requests that have it
      * @param background traces with it that are no requests
      * @param noise whether it has only those, or is the group of the refusals without a route
+     * @param estimated whether its numbers of requests come from the sample
      * @param trend "new", "growing" or ""
      * @param counts requests in each step of the report
      * @param firstUnixMs when its first span ended; likewise {@code lastUnixMs}
@@ -62,6 +66,7 @@ public record ErrorReport(
             long cancelled,
             long background,
             boolean noise,
+            boolean estimated,
             String trend,
             List<Long> counts,
             long firstUnixMs,

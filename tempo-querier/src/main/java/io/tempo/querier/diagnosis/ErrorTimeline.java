@@ -1,13 +1,15 @@
 package io.tempo.querier.diagnosis;
 
-import com.google.common.collect.Multiset;
+import io.tempo.core.census.Census;
+import io.tempo.core.census.CensusTaker;
+import io.tempo.core.census.Stratum;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.Tally;
 
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.function.ToLongFunction;
-import java.util.stream.IntStream;
+import java.util.Optional;
 
 /** Says when the errors of each group happened, and whether they are new or growing. */
 final class ErrorTimeline {
@@ -17,123 +19,98 @@ final class ErrorTimeline {
 
     private static final double MIN_GROWTH = 2;
 
-    private final Selection selection;
-    private final long stepSeconds;
-    private final SpanCounts errors;
-    private final SpanCounts earlierErrors;
+    private final Population population;
 
-    /** All requests in each step, and in as long a time before the first. */
+    /** All stored requests in each step, and in as long a time before the first. */
     private final double[] requests;
 
     private final double earlierRequests;
+    private final Map<Stratum, Long> earlierErrors = new HashMap<>();
 
-    /** The spans that the sample stands for, by stratum and step. */
-    private final Map<Stratum, double[]> drawn = new HashMap<>();
-
-    /**
-     * Counts the time before, of all traces: indexes answer that whatever the query.
-     *
-     * @param errors of the selection in these steps; none if the traces are all there are
-     */
-    ErrorTimeline(
-            TraceSource source,
-            Selection selection,
-            long stepSeconds,
-            SpanCounts errors,
-            List<WeightedTrace> traces)
-            throws InterruptedException {
-        this.selection = selection;
-        this.stepSeconds = stepSeconds;
-        this.errors = errors;
-        Selection all = selection.everything();
-        Selection before = all.before(all.seconds());
-        Both<double[]> roots =
-                Both.atOnce(
-                        () ->
-                                SpanCounts.overTime(
-                                        source, all, SpanCounts.ROOTS, false, stepSeconds),
-                        () ->
-                                SpanCounts.overTime(
-                                        source, before, SpanCounts.ROOTS, false, before.seconds()));
-        requests = roots.first();
-        earlierRequests = roots.second()[0];
-        earlierErrors =
-                earlierRequests == 0
-                        ? SpanCounts.NONE
-                        : SpanCounts.ofErrors(source, before, before.seconds());
-        for (WeightedTrace trace : traces) {
-            int step = step(Figures.unixMillis(trace.trace().startNanos()));
-            for (Multiset.Entry<Stratum> spans : Stratum.in(trace.trace()).entrySet()) {
-                if (errors.steps().containsKey(spans.getElement())) {
-                    drawn.computeIfAbsent(spans.getElement(), _ -> new double[requests.length])[
-                                    step] +=
-                            spans.getCount() * trace.weight();
-                }
-            }
-        }
+    /** Counts the time before, of all traces: their stored census does not depend on the query. */
+    ErrorTimeline(Population population) throws InterruptedException {
+        this.population = population;
+        Selection before = population.selection().before(population.selection().seconds());
+        Census earlier =
+                population
+                        .source()
+                        .census(
+                                before.plan(before.seconds(), Map.of(Kind.TRACE, 0, Kind.ERROR, 0)),
+                                Optional.empty());
+        requests = traces(population.storedCensus());
+        earlierRequests = traces(earlier)[0];
+        earlier.of(Kind.ERROR)
+                .forEach(
+                        (stratum, tally) ->
+                                earlierErrors.merge(stratum.errorOnly(), tally.count(), Long::sum));
     }
 
-    private int step(long unixMillis) {
-        return Math.clamp(
-                (unixMillis / 1000 - selection.startSeconds()) / stepSeconds,
-                0,
-                requests.length - 1);
+    private static double[] traces(Census census) {
+        return census.tallies()
+                .getOrDefault(Stratum.TRACES, new Tally())
+                .bySteps((int) census.plan().steps());
     }
 
     ErrorReport.Group describe(ErrorGroup group) {
-        boolean isExact =
-                group.requests() == group.occurrences().size()
-                        || !drawn.containsKey(group.stratum());
-        double[] counts =
-                isExact ? histogram(group, ErrorGroup.Occurrence::startMillis) : fromCounts(group);
-        return group.describe(
-                selection,
-                Arrays.stream(counts).mapToObj(Math::round).toList(),
-                trend(group, counts));
-    }
-
-    private double[] histogram(ErrorGroup group, ToLongFunction<ErrorGroup.Occurrence> millis) {
         double[] counts = new double[requests.length];
-        group.occurrences().forEach(one -> counts[step(millis.applyAsLong(one))] += one.weight());
-        return counts;
+        double[] stored = new double[requests.length];
+        for (ErrorGroup.Occurrence one : group.occurrences()) {
+            double[] shares = shares(one);
+            for (int step = 0; step < counts.length; step++) {
+                counts[step] += shares[step] * one.weight();
+                stored[step] += shares[step] * one.drawn().weight();
+            }
+        }
+        return group.describe(
+                population.selection(),
+                Arrays.stream(counts).mapToObj(Math::round).toList(),
+                trend(group, stored));
     }
 
     /**
-     * The counted errors of the operation, times the group's share in the nearest step that was
-     * drawn.
+     * When the errors happened that one stands for: as all of its stratum did, if these were
+     * counted.
      */
-    private double[] fromCounts(ErrorGroup group) {
-        double[] own = histogram(group, one -> Figures.unixMillis(one.trace().startNanos()));
-        double[] all = drawn.get(group.stratum());
-        int[] known = IntStream.range(0, all.length).filter(step -> all[step] > 0).toArray();
-        double[] counts = errors.steps().get(group.stratum()).clone();
-        for (int step = 0, nearest = 0; step < counts.length; step++) {
-            if (nearest + 1 < known.length && known[nearest + 1] - step < step - known[nearest]) {
-                nearest++;
-            }
-            counts[step] *= own[known[nearest]] / all[known[nearest]];
+    private double[] shares(ErrorGroup.Occurrence one) {
+        Tally tally = one.drawn().tally();
+        if (population.isCounted() && !one.drawn().isComplete()) {
+            return Arrays.stream(tally.bySteps(requests.length))
+                    .map(count -> count / (double) tally.count())
+                    .toArray();
         }
-        double sum = Arrays.stream(counts).sum();
-        double total = group.requests();
-        return sum == 0 ? own : Arrays.stream(counts).map(count -> count * total / sum).toArray();
+        long start = one.error().getStartTimeUnixNano();
+        double[] shares = new double[requests.length];
+        shares[
+                        (int)
+                                population
+                                        .census()
+                                        .plan()
+                                        .stepOf(
+                                                CensusTaker.secondOf(
+                                                        start,
+                                                        one.error().getEndTimeUnixNano()
+                                                                - start))] =
+                1;
+        return shares;
     }
 
     private String trend(ErrorGroup group, double[] counts) {
         int first = (int) Arrays.stream(counts).takeWhile(count -> count == 0).count();
         double since = Math.max(1, Arrays.stream(requests).skip(first).sum());
         double quiet = Arrays.stream(requests).limit(first).sum();
-        double earlier = earlierErrors.of(group.stratum());
-        double stored =
-                group.occurrences().stream()
-                        .mapToDouble(one -> one.weight() / one.trace().details().adjustedCount())
+        double earlier =
+                group.strata().stream()
+                        .map(Stratum::errorOnly)
+                        .distinct()
+                        .mapToLong(key -> earlierErrors.getOrDefault(key, 0L))
                         .sum();
         if (earlier == 0) {
-            return beginsAbruptly(group, first, quiet + earlierRequests) ? "new" : "";
+            return beginsAbruptly(group, counts, first, quiet + earlierRequests) ? "new" : "";
         }
-        // The earlier errors of the operation may be of other groups.
-        if (quiet >= since && beginsAbruptly(group, first, quiet)) {
+        if (quiet >= since && beginsAbruptly(group, counts, first, quiet)) {
             return "growing";
         }
+        double stored = Arrays.stream(counts).sum();
         double traffic = since / (quiet + earlierRequests);
         return stored >= MIN_GROWTH * traffic * earlier
                         && stored >= RankTest.MIN_EVENTS
@@ -146,15 +123,18 @@ final class ErrorTimeline {
      * Whether so many requests without the error, before its first step, are unlikely to be chance.
      * They are compared with only as many after it, since a later burst says nothing about them.
      */
-    private boolean beginsAbruptly(ErrorGroup group, int first, double quiet) {
+    private boolean beginsAbruptly(ErrorGroup group, double[] counts, int first, double quiet) {
         int last = first;
         double after = requests[first];
         while (after < quiet && last + 1 < requests.length) {
             after += requests[++last];
         }
-        int end = last;
-        long seen =
-                group.occurrences().stream().filter(one -> step(one.startMillis()) <= end).count();
-        return seen * Math.log1p(quiet / Math.max(1, after)) >= SURPRISE;
+        double seen = Arrays.stream(counts, first, last + 1).sum();
+        // Of a sample, only the drawn traces are evidence.
+        double evidence =
+                population.isCounted()
+                        ? 1
+                        : group.occurrences().size() / Arrays.stream(counts).sum();
+        return evidence * seen * Math.log1p(quiet / Math.max(1, after)) >= SURPRISE;
     }
 }

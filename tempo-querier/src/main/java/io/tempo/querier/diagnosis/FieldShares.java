@@ -55,15 +55,15 @@ final class FieldShares {
 
     private record Place(String service, String key) {}
 
-    private FieldShares(Sample sample) {
-        WeightedTrace.in(sample).forEach(this::add);
+    private FieldShares(List<WeightedTrace> sample) {
+        sample.forEach(this::add);
     }
 
     /**
      * The fields of the requests that are hit; those without a role only if they are distinctive.
      */
     static List<ErrorImpact.Field> compare(
-            List<ExamplePaths.Field> fields, Sample hit, Sample others) {
+            List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {
         FieldShares ofHit = new FieldShares(hit);
         FieldShares ofOthers = new FieldShares(others);
 
@@ -83,7 +83,7 @@ final class FieldShares {
 
     /** Only the distinctive fields, the largest difference first. */
     static Stream<ErrorImpact.Field> distinctive(
-            List<ExamplePaths.Field> fields, Sample hit, Sample others) {
+            List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {
         return compare(fields, hit, others).stream()
                 .filter(ErrorImpact.Field::distinctive)
                 .sorted(

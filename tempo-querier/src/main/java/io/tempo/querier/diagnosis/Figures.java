@@ -8,7 +8,7 @@ import java.util.Comparator;
 import java.util.function.ToDoubleFunction;
 
 /** Quantiles, and numbers as answers show them. */
-final class Figures {
+public final class Figures {
 
     private static final double NANOS_PER_MILLI = 1e6;
 
@@ -24,12 +24,20 @@ final class Figures {
     /** The quantile of a figure among all requests that some traces stand for; 0 of none. */
     static double quantile(
             Collection<WeightedTrace> traces, ToDoubleFunction<WeightedTrace> figure, double q) {
-        double below = q * traces.stream().mapToDouble(WeightedTrace::weight).sum();
-        for (WeightedTrace trace :
-                traces.stream().sorted(Comparator.comparingDouble(figure)).toList()) {
-            below -= trace.weight();
+        return quantile(traces, WeightedTrace::weight, figure, q);
+    }
+
+    /** The quantile of a figure among things that have weights; 0 of none. */
+    public static <T> double quantile(
+            Collection<T> things,
+            ToDoubleFunction<T> weight,
+            ToDoubleFunction<T> figure,
+            double q) {
+        double below = q * things.stream().mapToDouble(weight).sum();
+        for (T thing : things.stream().sorted(Comparator.comparingDouble(figure)).toList()) {
+            below -= weight.applyAsDouble(thing);
             if (below <= 0) {
-                return figure.applyAsDouble(trace);
+                return figure.applyAsDouble(thing);
             }
         }
         return 0;

@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.tempopb.TraceCause;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -29,7 +30,7 @@ final class Fragments {
         this.recentMillis = now.minus(ARRIVAL).toEpochMilli();
     }
 
-    private boolean isRecent(TraceMatch trace) {
+    boolean isRecent(TraceMatch trace) {
         return Figures.unixMillis(trace.startNanos() + trace.durationNanos()) >= recentMillis;
     }
 
@@ -38,7 +39,7 @@ final class Fragments {
      * trace that seems complete, such an error may be the call's own, unless it is far more often
      * passed on.
      */
-    Predicate<ErrorGroup.Occurrence> passedOn(List<ErrorGroup.Occurrence> all) {
+    Predicate<TraceCause> passedOn(List<ErrorGroup.Occurrence> all) {
         Map<ErrorKey, Double> passedOn = new HashMap<>();
         Map<ErrorKey, Double> begun = new HashMap<>();
         for (ErrorGroup.Occurrence one : all) {
@@ -56,8 +57,7 @@ final class Fragments {
                         call ->
                                 begun.getOrDefault(call.getKey(), 0.0)
                                         > LOST_SHARE * call.getValue());
-        return one ->
-                one.error().getLacksCallee() && passedOn.containsKey(ErrorKey.of(one.error()));
+        return error -> error.getLacksCallee() && passedOn.containsKey(ErrorKey.of(error));
     }
 
     /** Whether a trace is recent, and the parent of some span is missing. */

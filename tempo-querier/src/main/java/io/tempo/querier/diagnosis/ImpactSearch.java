@@ -1,14 +1,17 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.census.Stratum;
 import io.tempo.core.search.TraceMatch;
 
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /** Compares the requests that have an error with others of the same root operations. */
@@ -17,38 +20,47 @@ final class ImpactSearch {
     private static final int EXAMPLES = 3;
     private static final int DISTINCTIVE_IN_TEXT = 3;
 
-    private final TraceSource source;
-    private final Selection selection;
+    private final Population population;
     private final ErrorGroup group;
 
-    ImpactSearch(TraceSource source, Selection selection, ErrorGroup group) {
-        this.source = source;
-        this.selection = selection;
+    ImpactSearch(Population population, ErrorGroup group) {
+        this.population = population;
         this.group = group;
     }
 
     ErrorImpact run(ErrorReport.Group described) throws InterruptedException {
 
         ExamplePaths paths = paths();
-        Sample hit = sample(selection.spans(group.filter()), paths, group::isIn);
+        Set<Stratum> strata = group.strata();
+        List<WeightedTrace> hit =
+                sample(
+                        population,
+                        stratum -> strata.contains(stratum) ? FieldShares.SAMPLE_SIZE : 0,
+                        group.filter(),
+                        paths,
+                        group::isIn);
         // Not within the selection, which often has only failed requests.
-        Selection sameRoots =
-                new Selection(
-                        group.requestFilter(), selection.startSeconds(), selection.endSeconds());
-        Sample others = sample(sameRoots, paths, Predicate.not(group::isIn));
+        Population all = population.everything();
+        List<Operation> roots =
+                group.occurrences().stream().map(ErrorGroup.Occurrence::root).distinct().toList();
+        List<WeightedTrace> others =
+                sample(
+                        all,
+                        all.sizesOf(roots, FieldShares.SAMPLE_SIZE),
+                        group.requestFilter(),
+                        paths,
+                        Predicate.not(group::isIn));
         List<ErrorImpact.Field> fields =
                 FieldShares.compare(paths.fields(), hit, others).stream()
                         .sorted(Comparator.comparing(field -> !field.distinctive()))
                         .toList();
         return new ErrorImpact(
                 described,
-                text(described, hit.size(), fields),
-                hit.size(),
-                others.size(),
+                text(described, SampleSize.of(hit), fields),
+                SampleSize.of(hit),
+                SampleSize.of(others),
                 fields,
-                Stream.concat(hit.warnings().stream(), others.warnings().stream())
-                        .distinct()
-                        .toList());
+                population.warnings());
     }
 
     /** From the newest example of each root operation, then from other new ones. */
@@ -64,22 +76,31 @@ final class ImpactSearch {
         for (ErrorGroup.Occurrence example :
                 Stream.concat(firsts.stream(), rest.stream()).limit(EXAMPLES).toList()) {
             paths.add(
-                    source.trace(example.trace().traceId(), selection),
+                    population.source().trace(example.trace().traceId(), population.selection()),
                     example.error().getSpanID());
         }
         return paths;
     }
 
-    private Sample sample(Selection traces, ExamplePaths paths, Predicate<TraceMatch> wanted)
+    private static List<WeightedTrace> sample(
+            Population traces,
+            ToIntFunction<Stratum> sizes,
+            String filter,
+            ExamplePaths paths,
+            Predicate<TraceMatch> wanted)
             throws InterruptedException {
-        Selection spans = traces.spans(paths.filter(), paths.select());
-        Sample.Request request =
-                new Sample.Request(
-                        spans,
-                        DetailsHint.ERRORS,
-                        FieldShares.SAMPLE_SIZE,
-                        FieldShares.SPANS_PER_TRACE);
-        return Sample.draw(source, request).where(wanted);
+        Selection spans = traces.selection().spans(filter).spans(paths.filter(), paths.select());
+        return traces
+                .draw(
+                        sizes,
+                        new Sample.Request(
+                                spans,
+                                Optional.of(DetailsHint.ERRORS),
+                                FieldShares.SPANS_PER_TRACE))
+                .traces()
+                .stream()
+                .filter(one -> wanted.test(one.trace()))
+                .toList();
     }
 
     private static String text(
@@ -91,7 +112,7 @@ final class ImpactSearch {
                         : Figures.percent((double) root.requests() / group.requests());
         List<String> parts = new ArrayList<>();
         parts.add(
-                (sample.sampled() ? "about " : "")
+                (group.estimated() ? "about " : "")
                         + Figures.count(group.requests(), "request")
                         + (root.operation().isEmpty()
                                 ? ""

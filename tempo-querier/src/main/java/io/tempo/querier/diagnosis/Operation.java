@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis;
 
+import io.tempo.core.census.Stratum;
+
 import java.util.function.UnaryOperator;
 
 /**
@@ -19,6 +21,10 @@ record Operation(String service, String name, String peer, boolean isEdge) {
     }
 
     /** Such as "cart GET /cart" or "payment POST to bank:443". */
+    boolean isOf(Stratum stratum) {
+        return service.equals(stratum.service()) && name.equals(stratum.operation());
+    }
+
     String text() {
         return (service + " " + name).strip() + (peer.isEmpty() ? "" : " to " + peer);
     }

@@ -3,9 +3,10 @@ package io.tempo.querier.diagnosis;
 import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
+import io.tempo.core.census.Tally;
+
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.ToDoubleFunction;
 
 /** Finds root operations that are requested much more or less often than at another time. */
 final class RequestRates {
@@ -21,33 +22,26 @@ final class RequestRates {
 
     private RequestRates() {}
 
-    static List<Difference> in(Sides sides, CallTree tree, Traffic current, Traffic baseline)
-            throws InterruptedException {
+    static List<Difference> in(Sides sides, CallTree tree) {
+        Traffic current = sides.now();
+        Traffic baseline = sides.before();
         double now = minutes(sides, sides.current(), current);
         double then = minutes(sides, sides.baseline(), baseline);
         if (now <= 0 || then <= 0) {
             return List.of();
         }
-        List<CallNode> suspects = new ArrayList<>();
+        List<Difference> found = new ArrayList<>();
         for (CallNode root : tree.nodes().stream().filter(CallNode::isRoot).toList()) {
+            double later = evidence(root, CURRENT, current);
+            double earlier = evidence(root, BASELINE, baseline);
             double exposure =
                     now
-                            * drawnShare(root, CURRENT, current)
-                            / (then * drawnShare(root, BASELINE, baseline));
-            if (Math.abs(RankTest.growth(root.requests(CURRENT), root.requests(BASELINE), exposure))
-                    >= SIGNIFICANT) {
-                suspects.add(root);
-            }
-        }
-        ToDoubleFunction<CallNode> earlier =
-                requests(sides.source(), sides.baseline(), BASELINE, baseline, suspects);
-        ToDoubleFunction<CallNode> later =
-                requests(sides.source(), sides.current(), CURRENT, current, suspects);
-        List<Difference> found = new ArrayList<>();
-        for (CallNode root : suspects) {
-            double before = earlier.applyAsDouble(root) / then;
-            double after = later.applyAsDouble(root) / now;
-            if (Figures.differ(before, after, MIN_FACTOR)) {
+                            * share(later, root, CURRENT, current)
+                            / (then * share(earlier, root, BASELINE, baseline));
+            double before = root.totalRequests(BASELINE) / then;
+            double after = root.totalRequests(CURRENT) / now;
+            if (Math.abs(RankTest.growth(later, earlier, exposure)) >= SIGNIFICANT
+                    && Figures.differ(before, after, MIN_FACTOR)) {
                 found.add(
                         new Difference(
                                 after > before
@@ -69,32 +63,22 @@ final class RequestRates {
         return found;
     }
 
-    private static double drawnShare(CallNode root, CallNode.Side side, Traffic traffic) {
-        return root.requests(side) > 0
-                ? root.requests(side) / root.totalRequests(side)
-                : Math.max(1, traffic.size().traces()) / Math.max(1, traffic.requests());
+    /** The requests that were seen: all stored ones if they were counted, else the drawn ones. */
+    private static double evidence(CallNode root, CallNode.Side side, Traffic traffic) {
+        return traffic.population().isCounted()
+                ? root.total(side, visit -> 1 / visit.request().trace().details().adjustedCount())
+                : root.requests(side);
     }
 
-    /**
-     * Counts where the side is sampled: runs of rows can miss a sender whose ids lie close
-     * together.
-     */
-    private static ToDoubleFunction<CallNode> requests(
-            TraceSource source,
-            Selection selection,
-            CallNode.Side side,
-            Traffic traffic,
-            List<CallNode> roots)
-            throws InterruptedException {
-        if (roots.isEmpty() || !traffic.size().sampled() || !selection.canBeCounted()) {
-            return root -> root.totalRequests(side);
-        }
-        SpanCounts counts = SpanCounts.byOperation(source, selection, SpanCounts.ROOTS);
-        // A top span whose parent is missing is not counted.
-        return root -> {
-            double counted = counts.of(Stratum.of(root.operation()));
-            return counted > 0 ? counted : root.totalRequests(side);
-        };
+    /** The share of the requests that is seen. */
+    private static double share(double seen, CallNode root, CallNode.Side side, Traffic traffic) {
+        double all =
+                traffic.population().isCounted()
+                        ? (double) traffic.storedTraces()
+                        : traffic.size().traces();
+        return seen > 0
+                ? seen / root.totalRequests(side)
+                : Math.max(1, all) / Math.max(1, traffic.requests());
     }
 
     /** The time range of a side, cut at the present; the earlier one also where its data begins. */
@@ -103,9 +87,8 @@ final class RequestRates {
         long end = Math.min(side.endSeconds(), sides.source().now().getEpochSecond());
         if (start == Math.min(sides.current().startSeconds(), sides.baseline().startSeconds())) {
             start =
-                    traffic.traces().stream()
-                            .mapToLong(one -> Figures.unixMillis(one.trace().startNanos()) / 1000)
-                            .filter(second -> second >= side.startSeconds())
+                    traffic.population().census().tallies().values().stream()
+                            .mapToLong(Tally::firstSecond)
                             .min()
                             .orElse(end);
         }

@@ -1,147 +1,118 @@
 package io.tempo.querier.diagnosis;
 
-import static java.util.stream.Collectors.toSet;
-
-import com.google.common.collect.Lists;
-
 import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.census.CensusPlan;
+import io.tempo.core.census.Member;
+import io.tempo.core.census.Stratum;
+import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.querier.frontend.SampleAnswer;
-import io.tempo.querier.frontend.SampleAnswer.Drawn;
-import io.tempo.querier.frontend.SampleExtent;
+import io.tempo.core.search.TraceOrder;
 
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
 /**
- * All traces of a selection, or a uniform sample if there are too many. A sample is the traces
- * whose ids hash lowest. So the first key that is left out tells how many traces there are
- * (Bar-Yossef et al., "Counting distinct elements in a data stream", 2002), and two samples agree
- * on the traces that both selections have.
+ * Some members of each stratum, and what a search has found of them.
  *
- * @param keyLimit all keys are below it
- * @param dataShare see {@link SampleAnswer}
- * @param warnings what could not be read
+ * @param found the members that match the search
  */
-record Sample(List<Drawn> drawn, double keyLimit, double dataShare, List<String> warnings) {
-
-    private static final int SMALLEST = 50;
+public record Sample(
+        List<Drawn> strata, Map<TraceId, TraceMatch> found, CensusPlan plan, Instant now) {
 
     /**
-     * What to draw.
+     * The search for a sample.
      *
-     * @param spans the most spans of each span set
-     * @param details empty for none, which spares the search from joining split traces
+     * @param traces without hints
+     * @param spans the most spans of each span set; 0 for all
+     * @param isUnanswered whether the call of a member has no answer in a trace that was found
      */
-    record Request(
-            Selection selection,
+    public record Request(
+            Selection traces,
             Optional<DetailsHint> details,
-            int size,
             int spans,
-            SampleExtent extent) {
+            BiPredicate<TraceMatch, Member> isUnanswered) {
 
-        /** From as much of the data as is needed. */
-        Request(Selection selection, DetailsHint details, int size, int spans) {
-            this(selection, Optional.of(details), size, spans, new SampleExtent(0, 1, 0));
+        Request(Selection traces, Optional<DetailsHint> details, int spans) {
+            this(traces, details, spans, (_, _) -> false);
         }
 
-        Request from(SampleExtent other) {
-            return new Request(selection, details, size, spans, other);
-        }
-
-        Request of(Selection other) {
-            return new Request(other, details, size, spans, extent);
-        }
-
-        /** One more trace tells how many there are. */
-        private TraceSource.Search search() {
-            return new TraceSource.Search(
-                    selection.withHints(
-                            "order=\"random\""
-                                    + details.map(hint -> ", " + hint.text()).orElse("")),
-                    size + 1,
-                    spans);
+        static Request of(Selection traces, DetailsHint details) {
+            return new Request(traces, Optional.of(details), 1);
         }
     }
 
-    /** The sample is smaller than requested if its traces do not fit in memory. */
-    static Sample draw(TraceSource source, Request request) throws InterruptedException {
-        int size = request.size();
-        SampleAnswer answer;
-        try {
-            answer = source.sample(request.search(), request.extent());
-        } catch (AnswerTooLargeException e) {
-            if (size <= SMALLEST) {
-                throw e;
-            }
-            return draw(
-                    source,
-                    new Request(
-                            request.selection(),
-                            request.details(),
-                            size / 4,
-                            request.spans(),
-                            request.extent()));
+    /** The members of a stratum that were drawn; at least one. */
+    public record Drawn(Stratum stratum, Tally tally, List<Member> members) {
+
+        /** How much of the count each unit of a member stands for; 1 if they are all there are. */
+        public double weight() {
+            return Math.max(
+                    1, (double) tally.count() / members.stream().mapToLong(Member::units).sum());
         }
-        List<Drawn> drawn = answer.traces();
-        return new Sample(
-                drawn.subList(0, Math.min(size, drawn.size())),
-                drawn.size() > size ? drawn.get(size).key() : 1,
-                answer.dataShare(),
-                answer.unreadable());
+
+        public boolean isComplete() {
+            return weight() == 1;
+        }
+
+        Drawn first(int count) {
+            return new Drawn(stratum, tally, members.subList(0, Math.min(count, members.size())));
+        }
+
+        Drawn without(List<Member> some) {
+            return new Drawn(
+                    stratum,
+                    tally,
+                    members.stream().filter(Predicate.not(Set.copyOf(some)::contains)).toList());
+        }
     }
 
-    List<TraceMatch> traces() {
-        return Lists.transform(drawn, Drawn::trace);
+    /** The members that were found; without those whose spans may still arrive, unless all may. */
+    public List<Member> settled(Drawn stratum) {
+        Fragments fragments = new Fragments(now);
+        List<Member> all =
+                stratum.members.stream()
+                        .filter(member -> found.containsKey(member.trace()))
+                        .toList();
+        List<Member> settled =
+                all.stream()
+                        .filter(member -> !fragments.isRecent(found.get(member.trace())))
+                        .toList();
+        return settled.isEmpty() ? all : settled;
     }
 
-    /** The probability of a matching trace to be in the sample. */
-    double share() {
-        return keyLimit * dataShare;
-    }
-
-    /** How many traces each one of the sample stands for. */
-    double weight() {
-        return 1 / share();
-    }
-
-    SampleSize size() {
-        return new SampleSize(drawn.size(), Math.round(drawn.size() * weight()), share() < 1);
-    }
-
-    /** Tells the traces that are not in this sample. */
-    Predicate<TraceMatch> lacks() {
-        Set<TraceId> ids = traces().stream().map(TraceMatch::traceId).collect(toSet());
-        return trace -> !ids.contains(trace.traceId());
-    }
-
-    Sample where(Predicate<TraceMatch> wanted) {
-        return new Sample(
-                drawn.stream().filter(one -> wanted.test(one.trace())).toList(),
-                keyLimit,
-                dataShare,
-                warnings);
+    /** The drawn strata of a kind. */
+    public List<Drawn> of(Stratum.Kind kind) {
+        return strata.stream().filter(one -> one.stratum.kind() == kind).toList();
     }
 
     /**
-     * The sample without the traces of another selection. If they have traces in common, it shrinks
-     * to the keys for which the other's sample tells which these are.
-     *
-     * @param other drawn from at least the same share of the data
+     * The traces that were found, by ascending lot. A trace was drawn if any of its strata drew it,
+     * and all draw by the same lot; so it has the weight of the stratum that is drawn most densely.
      */
-    Sample without(Sample other) {
-        Sample rest = where(other.lacks());
-        if (rest.drawn.size() == drawn.size() || other.keyLimit >= keyLimit) {
-            return rest;
+    public List<WeightedTrace> traces() {
+        Map<TraceId, Double> weights = new HashMap<>();
+        for (Drawn one : strata) {
+            double weight = one.weight();
+            one.members.stream()
+                    .filter(member -> plan.covers(member.second()))
+                    .forEach(member -> weights.merge(member.trace(), weight, Math::min));
         }
-        return new Sample(
-                rest.drawn.stream().filter(one -> one.key() < other.keyLimit).toList(),
-                other.keyLimit,
-                dataShare,
-                warnings);
+        return weights.keySet().stream()
+                .filter(found::containsKey)
+                .sorted(Comparator.comparingDouble(TraceOrder::shareUpTo))
+                .map(
+                        id ->
+                                new WeightedTrace(
+                                        found.get(id),
+                                        weights.get(id) * found.get(id).details().adjustedCount()))
+                .toList();
     }
 }

@@ -1,42 +1,42 @@
 package io.tempo.querier.diagnosis;
 
-import io.tempo.core.cause.DetailsHint;
+import com.google.common.collect.Maps;
+
+import io.tempo.core.census.Census;
+import io.tempo.core.census.Stratum;
+import io.tempo.core.census.Tally;
+
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Whether traces were sampled before they were stored.
  *
- * @param traces those that were examined, drawn at random
- * @param withThreshold of these, the ones with a span whose trace state has a sampling threshold
- *     above zero; 1 if only traces outside of the sample have one
+ * @param traces 100, or all if they are fewer
+ * @param withThreshold so many of these have a sampling threshold above zero in their trace state,
+ *     by the share of such requests; at least 1 if any service has one
  */
 public record SamplingReport(int traces, long withThreshold) {
 
-    private static final int SAMPLE_SIZE = 100;
+    private static final int TRACES = 100;
 
-    /** Searches for the traces. */
+    /** Counts the traces. */
     public static SamplingReport of(TraceSource source, Selection selection)
             throws InterruptedException {
-        Sample sample =
-                Sample.draw(
-                        source,
-                        new Sample.Request(selection, DetailsHint.SAMPLING, SAMPLE_SIZE, 1));
-        long found =
-                sample.traces().stream()
-                        .filter(trace -> trace.details().adjustedCount() > 1)
-                        .count();
-        // The more a service is thinned, the less likely it is in the sample. The weighted count
-        // comes first, so that spans that arrive meanwhile cannot make it the larger one.
-        if (found == 0
-                && sample.size().sampled()
-                && spans(source, selection, true) > spans(source, selection, false)) {
-            found = 1;
-        }
-        return new SamplingReport(sample.traces().size(), found);
+        Census census =
+                source.census(
+                        selection.plan(
+                                selection.seconds(),
+                                Map.of(Stratum.Kind.TRACE, 0, Stratum.Kind.ENTRY, 0)),
+                        Optional.of(selection.query()).filter(_ -> !selection.isEverything()));
+        int traces = (int) Math.min(TRACES, count(census.of(Stratum.Kind.TRACE)));
+        Map<Stratum, Tally> entries = census.of(Stratum.Kind.ENTRY);
+        long weighted = count(Maps.filterKeys(entries, stratum -> stratum.adjustedCount() > 1));
+        return new SamplingReport(
+                traces, Math.ceilDiv(traces * weighted, Math.max(1, count(entries))));
     }
 
-    private static double spans(TraceSource source, Selection selection, boolean weighted)
-            throws InterruptedException {
-        return SpanCounts.overTime(
-                source, selection.everything(), "true", weighted, selection.seconds())[0];
+    private static long count(Map<Stratum, Tally> strata) {
+        return strata.values().stream().mapToLong(Tally::count).sum();
     }
 }

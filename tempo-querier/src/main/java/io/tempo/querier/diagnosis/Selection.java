@@ -1,10 +1,20 @@
 package io.tempo.querier.diagnosis;
 
+import io.tempo.core.census.CensusPlan;
+import io.tempo.core.census.Stratum;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SpanRelations;
+import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -97,13 +107,55 @@ public record Selection(String query, long startSeconds, long endSeconds) {
         return new Selection(ALL, startSeconds, endSeconds);
     }
 
+    /** Whether the query selects all traces. */
+    public boolean isEverything() {
+        return query.equals(ALL);
+    }
+
+    /** A {@code service.name} that each of the traces has, if the query says so. */
+    Optional<String> service() {
+        String field = TraceQl.parseAttribute("resource.service.name").text();
+        return SpanRelations.partFilters(TraceQl.parseAndValidate(query)).stream()
+                .flatMap(filter -> SpanRelations.conditions(filter).stream())
+                .flatMap(
+                        condition ->
+                                condition
+                                                        instanceof
+                                                        FieldExpression.BinaryOperation(
+                                                                Operator operator,
+                                                                FieldExpression left,
+                                                                FieldExpression.Literal(
+                                                                        Static.StringValue(
+                                                                                String name),
+                                                                        _),
+                                                                _)
+                                                && operator == Operator.EQUAL
+                                                && left.text().equals(field)
+                                        ? Stream.of(name)
+                                        : Stream.empty())
+                .findFirst();
+    }
+
+    /** Its first and last nanosecond. */
+    Bounds nanos() {
+        return new Bounds(
+                TimeUnit.SECONDS.toNanos(startSeconds),
+                TimeUnit.SECONDS.toNanos(endSeconds + 1) - 1);
+    }
+
+    /** The census of its time. */
+    CensusPlan plan(long stepSeconds, Map<Stratum.Kind, Integer> members) {
+        return new CensusPlan(startSeconds, endSeconds, stepSeconds, members, 0);
+    }
+
     /** The same query in so many seconds before this time. */
     Selection before(long seconds) {
-        return new Selection(query, Math.max(0, startSeconds - seconds), startSeconds);
+        return new Selection(
+                query, Math.max(0, startSeconds - seconds), Math.max(0, startSeconds - 1));
     }
 
     /** The length of the time range; at least 1. */
-    long seconds() {
+    public long seconds() {
         return Math.max(1, endSeconds - startSeconds);
     }
 

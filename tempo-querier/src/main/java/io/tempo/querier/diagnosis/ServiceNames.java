@@ -1,14 +1,13 @@
 package io.tempo.querier.diagnosis;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-
+import io.tempo.core.census.Stratum;
 import io.tempo.core.names.Services;
-import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.tempopb.TraceCall;
-import io.tempo.core.traceql.metrics.TimeAxis;
 
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -29,11 +28,12 @@ final class ServiceNames {
                         .collect(Collectors.toCollection(HashSet::new));
         traces.forEach(one -> services.add(one.name().service()));
         if (services.stream().anyMatch(Services::hasNamespace)) {
-            long start = SECONDS.toNanos(selection.startSeconds());
-            TimeAxis axis = TimeAxis.instant(start, start + SECONDS.toNanos(selection.seconds()));
-            source.metrics("{ } | count_over_time() by (span:service)", axis, 0)
-                    .series()
-                    .forEach(one -> services.add(KeyValues.text(one.labels(), "span:service")));
+            source.census(
+                            selection.plan(selection.seconds(), Map.of(Stratum.Kind.ENTRY, 0)),
+                            Optional.empty())
+                    .tallies()
+                    .keySet()
+                    .forEach(entry -> services.add(entry.service()));
         }
         return Services.shortener(services);
     }

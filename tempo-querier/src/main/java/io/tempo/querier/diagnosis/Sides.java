@@ -1,33 +1,32 @@
 package io.tempo.querier.diagnosis;
 
-import io.tempo.querier.frontend.SampleExtent;
-
 /**
  * Two selections that are compared. A trace that both select counts only as current, so a baseline
  * that contains the current selection is "the rest".
  */
-record Sides(TraceSource source, Selection current, Selection baseline) {
+record Sides(TraceSource source, Traffic now, Traffic before) {
 
-    record Samples(Sample current, Sample baseline) {}
-
-    /** Both sides, narrowed as by {@link Selection#spans(String, String)}. */
-    Sides spans(String filter, String stages) {
-        return new Sides(source, current.spans(filter, stages), baseline.spans(filter, stages));
+    /** Counts both selections, and draws their samples. */
+    static Sides of(TraceSource source, Selection current, Selection baseline)
+            throws InterruptedException {
+        Traffic now = Traffic.of(source, current);
+        return new Sides(source, now, Traffic.of(source, baseline).without(now));
     }
 
-    /** Draws from the current side as requested, and likewise from the baseline. */
-    Samples draw(Sample.Request own) throws InterruptedException {
-        Sample.Request before = own.of(baseline);
-        Both<Sample> both =
-                Both.atOnce(() -> Sample.draw(source, own), () -> Sample.draw(source, before));
-        Sample now = both.first();
-        Sample all = both.second();
-        if (!current.overlaps(baseline) || all.traces().stream().allMatch(now.lacks())) {
-            return new Samples(now, all.where(now.lacks()));
-        }
-        if (all.dataShare() > now.dataShare()) {
-            all = Sample.draw(source, before.from(new SampleExtent(0, now.dataShare(), 0)));
-        }
-        return new Samples(now, all.without(now));
+    Selection current() {
+        return now.population().selection();
+    }
+
+    Selection baseline() {
+        return before.population().selection();
+    }
+
+    /**
+     * The counted calls of an operation as a multiple of the baseline's; 0 if they are not known.
+     */
+    double growthOf(Operation operation) {
+        return before.spansOf(operation) == 0
+                ? 0
+                : now.spansOf(operation) / before.spansOf(operation);
     }
 }

@@ -1,36 +1,129 @@
 package io.tempo.querier.diagnosis;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.census.Census;
+import io.tempo.core.census.CensusPlan;
+import io.tempo.core.census.Member;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.MetricsAnswer;
-import io.tempo.querier.frontend.SampleAnswer;
-import io.tempo.querier.frontend.SampleExtent;
+import io.tempo.querier.frontend.PageQueries;
+import io.tempo.querier.frontend.TraceQuery;
+import io.tempo.querier.job.CensusTask;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.TraceSubset.Copies;
 
 import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
 
 /**
- * The traces that one caller may read. Calls block, and fail as those of the frontend do.
- * Thread-safe.
+ * The traces that one caller may read, as they were at one moment. Calls block, and fail as those
+ * of the frontend do. For one thread.
+ *
+ * @param now the time at which the question was asked
+ * @param smallBytes up to so much data is scanned, with all joins
  */
-public interface TraceSource {
+public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
+
+    /** A request holds the answers of all its searches until it ends. */
+    private static final int SEARCHES_PER_REQUEST = 4;
+
+    private static final long MAX_EXAMPLE_BYTES = 4 << 20;
+
+    /** So much is scanned in a fraction of a second. */
+    private static final long SMALL_BYTES = 32 << 20;
+
+    /** Stands in for the size of the recent data of other processes. */
+    private static final long LEAST_TRACE_BYTES = 600;
 
     /**
      * A search with all its hints.
      *
-     * @param spans the most spans of each span set
+     * @param spans the most spans of each span set; 0 for all
      */
-    record Search(Selection selection, int traces, int spans) {}
+    public record Search(Selection selection, int traces, int spans) {}
 
-    /** Runs a search in random order on as much data as it needs. */
-    SampleAnswer sample(Search search, SampleExtent extent) throws InterruptedException;
+    public TraceSource(PageQueries queries, Instant now) {
+        this(queries, now, SMALL_BYTES);
+    }
 
-    /** Runs a metrics query, and gives up to so many series. */
-    MetricsAnswer metrics(String query, TimeAxis axis, int maxSeries) throws InterruptedException;
+    /** Whether the time of a selection, which has so many traces, has little data. */
+    boolean isSmall(Selection range, long traces) throws InterruptedException {
+        return Math.max(LEAST_TRACE_BYTES * traces, queries.storedBytes(range.nanos()))
+                <= smallBytes;
+    }
 
-    /** The time at which the question was asked. */
-    Instant now();
+    /** Takes a census, as {@link CensusTask} does. */
+    Census census(CensusPlan plan, Optional<String> query) throws InterruptedException {
+        return queries.census(new CensusTask(plan, query));
+    }
+
+    /** Runs a search. */
+    public List<TraceMatch> search(Search search) throws InterruptedException {
+        return queries.search(task(search));
+    }
+
+    /** Runs a search on some traces. */
+    List<TraceMatch> search(Search search, Collection<Member> traces, Copies copies)
+            throws InterruptedException {
+        return queries.search(task(search), traces, copies);
+    }
+
+    /**
+     * Runs a metrics query.
+     *
+     * @param joins false lets each part of a split trace count as a trace
+     */
+    public MetricsAnswer metrics(String query, TimeAxis axis, boolean joins)
+            throws InterruptedException {
+        return queries.metrics(task(query, axis), joins);
+    }
+
+    /** Runs a metrics query on some traces. */
+    MetricsAnswer metrics(String query, TimeAxis axis, Collection<Member> traces, Copies copies)
+            throws InterruptedException {
+        return queries.metrics(task(query, axis), traces, copies);
+    }
 
     /** A trace in the time range of a selection; of a large one, its oldest spans. */
-    TracesData trace(TraceId id, Selection range) throws InterruptedException;
+    public TracesData trace(TraceId id, Selection range) throws InterruptedException {
+        return queries.trace(
+                new TraceQuery(
+                        id,
+                        TraceQuery.Where.EVERYWHERE,
+                        range.nanos().min(),
+                        range.nanos().max(),
+                        Math.min(
+                                MAX_EXAMPLE_BYTES,
+                                queries.maxWholeTraceBytes() / SEARCHES_PER_REQUEST)));
+    }
+
+    /** What could not be read so far. */
+    public List<String> unreadable() {
+        return queries.unreadable();
+    }
+
+    private SeriesTask task(String query, TimeAxis axis) {
+        return new SeriesTask(
+                query,
+                new MetricsRequest(axis, axis.intervals() == 1, 0, queries.maxAnswerBytes()));
+    }
+
+    private SearchTask task(Search search) {
+        Bounds nanos = search.selection().nanos();
+        return new SearchTask(
+                new SearchTask.Question.TraceQlQuery(search.selection().query()),
+                new SearchTask.Limits(
+                        nanos.min(),
+                        nanos.max(),
+                        search.traces(),
+                        search.spans(),
+                        queries.maxAnswerBytes() / SEARCHES_PER_REQUEST));
+    }
 }

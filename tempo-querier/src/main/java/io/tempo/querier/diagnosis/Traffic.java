@@ -1,23 +1,108 @@
 package io.tempo.querier.diagnosis;
 
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toCollection;
 
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.census.Member;
+import io.tempo.core.census.Stratum;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceOrder;
 
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** The requests of one side of a comparison: its sample without the {@link Fragments}. */
 final class Traffic {
 
-    private final StratifiedSample sample;
-    private final List<WeightedTrace> traces;
+    private static final int TRACES = 1000;
 
-    Traffic(StratifiedSample sample, Fragments fragments) {
-        this.sample = sample;
-        this.traces = fragments.settled(sample.traces());
+    /** Enough to confirm a change of an error, and of a rare operation. */
+    private static final int TRACES_PER_ERROR = 30;
+
+    private static final int TRACES_PER_OPERATION = 12;
+
+    /**
+     * The stored sample is too small if it has less than this part of the traces that are wanted.
+     */
+    private static final long LEAST_PART = 5;
+
+    private final Population population;
+    private final Optional<Calibration> counts;
+    private final List<WeightedTrace> all;
+    private final List<WeightedTrace> traces;
+    private final double uniformShare;
+
+    private Traffic(Population population, Optional<Calibration> counts, List<WeightedTrace> all) {
+        this.population = population;
+        this.counts = counts;
+        this.all = all;
+        this.uniformShare =
+                population.census().of(Kind.TRACE).values().stream()
+                        .flatMap(tally -> tally.members().stream())
+                        .mapToDouble(Member::lot)
+                        .max()
+                        .orElse(0);
+        this.traces = new Fragments(population.source().now()).settled(all);
+    }
+
+    /** Counts a selection, and draws its sample. */
+    static Traffic of(TraceSource source, Selection selection) throws InterruptedException {
+        Population population =
+                Population.of(
+                        source,
+                        selection,
+                        selection.seconds(),
+                        Kind.TRACE,
+                        Kind.ERROR,
+                        Kind.ENTRY,
+                        Kind.INNER);
+        Tally stored = population.census().tallies().getOrDefault(Stratum.TRACES, new Tally());
+        // The range may be a small part of its blocks.
+        if (LEAST_PART * stored.members().size() < Math.min(TRACES, stored.count())) {
+            population = population.scanned();
+        }
+        List<WeightedTrace> drawn =
+                population
+                        .draw(
+                                population.sizes(
+                                        population.isCounted() ? TRACES : 2 * TRACES,
+                                        TRACES_PER_ERROR,
+                                        TRACES_PER_OPERATION),
+                                Sample.Request.of(
+                                        population.isCounted() ? selection.everything() : selection,
+                                        DetailsHint.CALLS))
+                        .traces();
+        Optional<Calibration> counts =
+                population.isCounted()
+                        ? Optional.of(new Calibration(drawn, population.census()))
+                        : Optional.empty();
+        return new Traffic(population, counts, counts.map(Calibration::traces).orElse(drawn));
+    }
+
+    /** The same without the traces that another side has. */
+    Traffic without(Traffic other) throws InterruptedException {
+        Set<TraceId> theirs =
+                other.all.stream()
+                        .map(one -> one.trace().traceId())
+                        .collect(toCollection(HashSet::new));
+        boolean overlaps = population.selection().overlaps(other.population.selection());
+        if (overlaps) {
+            theirs.addAll(other.population.among(all, population.copies()));
+        }
+        return new Traffic(
+                population,
+                counts.filter(_ -> !overlaps),
+                all.stream().filter(one -> !theirs.contains(one.trace().traceId())).toList());
+    }
+
+    Population population() {
+        return population;
     }
 
     Collection<WeightedTrace> traces() {
@@ -29,19 +114,29 @@ final class Traffic {
         return traces().stream().mapToDouble(WeightedTrace::weight).sum();
     }
 
+    /**
+     * Whether a trace was joined only from copies, and is not among those of which all blocks have
+     * one.
+     */
+    boolean mayLackParts(WeightedTrace one) {
+        return !population.isScanned()
+                && TraceOrder.shareUpTo(one.trace().traceId()) > uniformShare;
+    }
+
+    /** The exact number of an operation's spans; 0 if that is not known. */
+    double spansOf(Operation operation) {
+        return counts.map(known -> known.spansOf(operation)).orElse(0.0);
+    }
+
     long storedTraces() {
-        return sample.uniform().size().total();
+        return Math.round(
+                all.stream()
+                        .mapToDouble(one -> one.weight() / one.trace().details().adjustedCount())
+                        .sum());
     }
 
     SampleSize size() {
-        List<WeightedTrace> all = sample.traces();
-        long total = Math.round(all.stream().mapToDouble(WeightedTrace::weight).sum());
-        SampleSize uniform = sample.uniform().size();
-        return new SampleSize(uniform.traces(), total, uniform.sampled() || total > all.size());
-    }
-
-    List<String> warnings() {
-        return sample.warnings();
+        return SampleSize.of(all);
     }
 
     /**

@@ -5,45 +5,23 @@ import io.tempo.core.names.Operations;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceRequest;
 
-import java.util.Collection;
-import java.util.List;
-
 /**
  * A trace of a sample.
  *
  * @param weight how many requests it stands for: stored ones that were not drawn, and those that
  *     were dropped by sampling before they were stored
  */
-record WeightedTrace(TraceMatch trace, double weight) {
+public record WeightedTrace(TraceMatch trace, double weight) {
 
     /** Selects the root of a trace; if that is missing, the top span. */
     private static final String TOP_SPAN =
             "nestedSetParent < 0 || (nestedSetParent = 1 && trace:rootName = \"\")";
-
-    static List<WeightedTrace> in(Sample sample) {
-        return sample.traces().stream()
-                .map(
-                        trace ->
-                                new WeightedTrace(
-                                        trace, sample.weight() * trace.details().adjustedCount()))
-                .toList();
-    }
 
     /** The TraceQL condition for the span that has the {@link #name}. */
     String nameCondition() {
         Operation name = name();
         return Operations.condition(name.service(), name.name())
                 + (name.equals(root()) ? " && (" + TOP_SPAN + ")" : "");
-    }
-
-    /** The warning that figures are weighted by trace states, if they are. */
-    static List<String> samplingNote(Collection<WeightedTrace> requests) {
-        return requests.stream().anyMatch(one -> one.trace.details().adjustedCount() > 1)
-                ? List.of(
-                        "These traces were sampled before they were stored. Counts and shares are"
-                            + " estimates for all requests, weighted by the threshold in the trace"
-                            + " state.")
-                : List.of();
     }
 
     Outcome outcome() {

@@ -6,7 +6,6 @@ import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.memory.QueryMemory;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
-import io.tempo.core.search.TraceOrder;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -81,16 +80,9 @@ public final class QueryFrontend {
         return answer(query, session -> new SearchRun(session, traces, task, page, partial).run(true));
     }
 
-    /**
-     * A sample of the traces that match, from only as much of the stored data as it takes.
-     *
-     * @param task a search in {@link TraceOrder#RANDOM} order
-     * @param known the same for all samples of one request
-     */
-    public SampleAnswer sample(
-            QueryContext query, SearchTask task, SampleExtent extent, KnownSplits known)
-            throws InterruptedException {
-        return answer(query, session -> new SampleRun(session, task, extent).draw(known));
+    /** Makes the answer of a page, whose queries all see the data as it was at one moment. */
+    public <T> T page(QueryContext query, PageQueries.Page<T> page) throws InterruptedException {
+        return answer(query, session -> page.answer(new PageQueries(session, traces)));
     }
 
     /** The series of a metrics query. */

@@ -66,9 +66,7 @@ final class SearchMerger implements Merger {
     /** The jobs on the newest data often have enough traces. */
     @Override
     public RampUp rampUp(List<PlannedJob> jobs) {
-        if (jobs.stream().anyMatch(job -> !job.job().subset().sample().isAll())) {
-            return RampUp.none();
-        }
+
         int ofAnyTime =
                 (int) jobs.stream().takeWhile(job -> job.endNanos() == Long.MAX_VALUE).count();
         // Blocks that earlier pages have covered find nothing, and say nothing of the others.

@@ -45,6 +45,12 @@ final class SeriesMerger implements Merger {
 
     /** Asks the rollups, and scans what they cannot answer. */
     MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
+        return answer(task.needsWholeTraces(), partial);
+    }
+
+    /** Likewise; without {@code joins}, each part of a split trace counts as a trace. */
+    MetricsAnswer answer(boolean joins, PartialAnswers<MetricsAnswer> partial)
+            throws InterruptedException {
         BlockSelection selection = session.selector().open(session.blocks(), task);
         Predicate<BlockMeta> answered = addRollups(selection);
         selection.exclude(task.condition());
@@ -59,10 +65,16 @@ final class SeriesMerger implements Merger {
             }
         }
         session.run(
-                task.needsWholeTraces() ? withJoins(scans, answered) : scans,
+                joins ? withJoins(scans, answered) : scans,
                 this,
                 session.config().metrics().concurrentJobs(),
                 run -> partial.changed(() -> finish(firstIntervalAfter(run.completeFromNanos()))));
+        return finish(0);
+    }
+
+    /** The series of the traces that some jobs have. */
+    MetricsAnswer answer(List<PlannedJob> jobs) throws InterruptedException {
+        session.run(jobs, this, session.config().metrics().concurrentJobs(), _ -> {});
         return finish(0);
     }
 

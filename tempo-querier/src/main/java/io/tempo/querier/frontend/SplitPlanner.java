@@ -11,7 +11,6 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.Place;
-import io.tempo.querier.job.Job;
 import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
@@ -61,17 +60,22 @@ final class SplitPlanner {
     /** The jobs, newest first, and all places that their traces can reach. */
     record Plan(List<PlannedJob> jobs, List<PlaceShare> places) {}
 
-    static Plan plan(QuerySession session, Task.OfTables<?> task, boolean ignoresBlocks)
-            throws InterruptedException {
+    static Plan plan(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
         SplitPlanner planner = new SplitPlanner(session, task);
-        planner.listPlaces();
-        planner.places.removeIf(place -> ignoresBlocks && place.place().block().isPresent());
+        planner.places.addAll(listPlaces(session, 2));
         planner.addJobs(planner.targets(), PERIODS);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
         return new Plan(planner.jobs, planner.places);
     }
 
-    private void listPlaces() throws InterruptedException {
+    /**
+     * All places of a query's tenants.
+     *
+     * @param leastPlaces with fewer, live-stores are not asked for their times, and are left out
+     */
+    static List<PlaceShare> listPlaces(QuerySession session, int leastPlaces)
+            throws InterruptedException {
+        List<PlaceShare> places = new ArrayList<>();
         Task.ListRecent times = new Task.ListRecent(false);
         List<PlannedJob> questions = new ArrayList<>();
         for (Sources sources : session.sources()) {
@@ -80,18 +84,22 @@ final class SplitPlanner {
             sources.recent().forEach(part -> places.add(PlaceShare.of(tenant, part)));
             sources.partitions().forEach(some -> questions.add(PlannedJob.of(some, tenant, times)));
         }
-        if (places.size() + questions.size() > 1) {
+        if (places.size() + questions.size() >= leastPlaces) {
             session.runInOrder(
                     questions,
                     (asked, result) ->
                             times.answerOf(result)
                                     .times()
-                                    .ifPresent(known -> addPartitions(asked.job(), known)));
+                                    .map(
+                                            known ->
+                                                    new PlaceShare(
+                                                            asked.job().tenant(),
+                                                            asked.job().scope(),
+                                                            known,
+                                                            TraceIds.NONE))
+                                    .ifPresent(places::add));
         }
-    }
-
-    private void addPartitions(Job asked, Bounds times) {
-        places.add(new PlaceShare(asked.tenant(), asked.scope(), times, TraceIds.NONE));
+        return places;
     }
 
     /** The smallest set of targets. Also drops the places that are too far away to matter. */

@@ -20,12 +20,10 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -58,15 +56,10 @@ final class SplitTraces {
     private long parts;
 
     SplitTraces(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
-        this(session, task, false);
-    }
 
-    /** Without the parts in blocks, if {@code ignoresBlocks}. */
-    SplitTraces(QuerySession session, Task.OfTables<?> task, boolean ignoresBlocks)
-            throws InterruptedException {
         this.session = session;
         this.task = task;
-        SplitPlanner.Plan plan = SplitPlanner.plan(session, task, ignoresBlocks);
+        SplitPlanner.Plan plan = SplitPlanner.plan(session, task);
         this.reachable = plan.places();
         this.pending = new ArrayDeque<>(plan.jobs());
         pending.forEach(job -> targetsOf(job).forEach(unknown::add));
@@ -94,24 +87,6 @@ final class SplitTraces {
     /** Finds all split traces, for {@link #joins}. */
     void findAll() throws InterruptedException {
         find(Integer.MAX_VALUE, _ -> true);
-    }
-
-    /** Likewise, unless an earlier query of the same request has found them. */
-    void findAll(KnownSplits known) throws InterruptedException {
-        if (isComplete()) {
-            return;
-        }
-        Optional<List<PlaceShare>> parts = known.get(reachable, unknown);
-        if (parts.isPresent()) {
-            pending.clear();
-            unknown.clear();
-            add(parts.get(), new HashMap<>());
-            return;
-        }
-        findAll();
-        if (session.work().unreadable().isEmpty()) {
-            known.set(reachable, compared, found.values());
-        }
     }
 
     /**
@@ -246,7 +221,10 @@ final class SplitTraces {
         return Stream.of(
                 scan.with(
                         new TraceSubset(
-                                TraceIds.union(split), isRemote, scan.job().subset().sample())));
+                                TraceIds.union(split),
+                                isRemote,
+                                scan.job().subset().sample(),
+                                TraceSubset.Copies.IGNORED)));
     }
 
     private Stream<Object> keysOf(PlannedJob scan) {

@@ -2,6 +2,7 @@ package io.tempo.querier.job;
 
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.census.Census;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.AttributeScope;
@@ -77,6 +78,14 @@ public sealed interface Answer {
         @Override
         public long memoryBytes() {
             return series.memoryBytes();
+        }
+    }
+
+    /** Counts and members by stratum. The census must not be changed. */
+    record Counts(Census census) implements Answer {
+        @Override
+        public long memoryBytes() {
+            return census.memoryBytes();
         }
     }
 

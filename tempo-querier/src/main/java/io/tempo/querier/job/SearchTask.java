@@ -1,6 +1,5 @@
 package io.tempo.querier.job;
 
-import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
@@ -111,13 +110,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.order = TraceOrder.of(query.hints());
                 this.usesIndex = query.hints().usesIndex();
                 this.canFail = query.body() instanceof Pipeline all && Conditions.canFail(all);
-                // Indexes know where no span has a threshold.
-                this.condition =
-                        () ->
-                                probesSampling()
-                                        ? Conditions.allOf(
-                                                List.of(Conditions.of(query), new Condition.HasThreshold()))
-                                        : Conditions.of(query);
+                this.condition = () -> Conditions.of(query);
                 this.needsWholeTraces = SpanRelations.needsWholeTraces(query);
                 this.partFilters = () -> SpanRelations.partFilters(query);
                 this.durations = SpanRelations.traceDurations(query);
@@ -209,12 +202,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
         return limits;
     }
 
-    /** Whether it only asks if traces have sampling thresholds. */
-    public boolean probesSampling() {
-        return question instanceof Question.TraceQlQuery(String text)
-                && DetailsHint.of(TraceQl.parseAndValidate(text))
-                        .equals(Optional.of(DetailsHint.SAMPLING));
-    }
+    
 
     public TraceOrder order() {
         return order;

@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.census.Census;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.model.TraceId;
@@ -23,6 +24,11 @@ public interface TableVisitor<A extends Answer> {
     /** Looks at the flat table of a row group of a block. */
     default void visit(FlatScan scan, BlockMeta block) {
         scan.forEach(batch -> visit(batch, new SearchStats()));
+    }
+
+    /** Looks at the census of a whole block, in place of its tables. */
+    default void visit(Census stored) {
+        throw new UnsupportedOperationException("a census does not answer this task");
     }
 
     /** Sets the traces that are left out of the next tables. Tags leave out none. */

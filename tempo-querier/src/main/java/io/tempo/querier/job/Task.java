@@ -35,7 +35,7 @@ public sealed interface Task<A extends Answer> {
 
     /** A question that is answered by looking at whole tables. */
     sealed interface OfTables<A extends Answer> extends Task<A>
-            permits SearchTask, SeriesTask, TagNamesTask, TagValuesTask {
+            permits CensusTask, SearchTask, SeriesTask, TagNamesTask, TagValuesTask {
 
         /** First nanosecond of the window; unix time. */
         long startNanos();

@@ -2,7 +2,7 @@ package io.tempo.querier.map;
 
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.traceql.metrics.Distribution;
+import io.tempo.querier.diagnosis.Count;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.map.ServiceMap.Edge;
 import io.tempo.querier.map.ServiceMap.Node;
@@ -42,8 +42,8 @@ final class CallEdges {
         this.warnings = warnings;
     }
 
-    List<Edge> find(long nowSeconds) throws InterruptedException {
-        List<CallGroup> groups = new ArrayList<>(CallGroup.find(source, traces));
+    List<Edge> find(List<CallGroup> calls, long nowSeconds) throws InterruptedException {
+        List<CallGroup> groups = new ArrayList<>(calls);
         callees.learn(groups);
         if (groups.stream()
                 .anyMatch(
@@ -93,7 +93,9 @@ final class CallEdges {
                                                                 group.outcome() == SpanOutcome.OK
                                                                         && isExternal(group)))
                         .toList();
-        if (doubtful.isEmpty() || start >= traces.endSeconds()) {
+        if (doubtful.isEmpty()
+                || start >= traces.endSeconds()
+                || !source.population().isCounted()) {
             return 0;
         }
         Map<Ends, List<CallGroup>> newest =
@@ -139,8 +141,7 @@ final class CallEdges {
         boolean toService = ends.to().startsWith(Node.serviceId(""));
         List<String> conditions =
                 groups.stream().map(CallGroup::condition).distinct().sorted().toList();
-        double p95Seconds =
-                Distribution.union(groups.stream().map(CallGroup::seconds).toList()).quantile(0.95);
+        double p95Seconds = CallGroup.p95(groups);
         return new Edge(
                 ends.from(),
                 ends.to(),
@@ -150,13 +151,17 @@ final class CallEdges {
                 toService ? count(groups, failed.and(group -> !group.isAnswered())) : 0,
                 Math.round(p95Seconds * 1e9) / 1e6,
                 false,
+                sum(groups, _ -> true).isEstimate(),
                 conditions.size() == 1
                         ? conditions.getFirst()
                         : "((" + String.join(") || (", conditions) + "))");
     }
 
     private static long count(List<CallGroup> groups, Predicate<CallGroup> wanted) {
-        return Math.round(
-                groups.stream().filter(wanted).mapToDouble(group -> group.seconds().count()).sum());
+        return sum(groups, wanted).rounded();
+    }
+
+    private static Count sum(List<CallGroup> groups, Predicate<CallGroup> wanted) {
+        return groups.stream().filter(wanted).map(CallGroup::calls).reduce(Count.NONE, Count::plus);
     }
 }

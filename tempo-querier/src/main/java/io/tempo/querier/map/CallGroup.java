@@ -5,12 +5,16 @@ import static io.tempo.querier.map.Labels.OUTCOME;
 import static io.tempo.querier.map.Labels.SERVICE;
 import static io.tempo.querier.map.Labels.TARGET;
 
+import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.calls.Calls;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.search.SpanMatch;
 import io.tempo.core.traceql.metrics.Distribution;
 import io.tempo.core.traceql.metrics.Series;
+import io.tempo.querier.diagnosis.Count;
+import io.tempo.querier.diagnosis.Figures;
 import io.tempo.querier.diagnosis.Selection;
 
 import java.util.ArrayList;
@@ -21,46 +25,96 @@ import java.util.Locale;
  * Calls of one service with the same target and outcome.
  *
  * @param callee the service whose spans answer them; "" if none do
- * @param seconds their durations
+ * @param counted the durations of those that were counted
+ * @param sampled the durations of those of a sample
  */
 record CallGroup(
         String caller,
         String callee,
         CallTarget target,
         SpanOutcome outcome,
-        Distribution seconds) {
+        Count calls,
+        List<Distribution> counted,
+        List<Measured> sampled) {
+
+    /** A duration, and for how many calls it stands. */
+    record Measured(double seconds, double calls) {}
+
+    /** The fields that tell the group of a span, as they follow {@code by} or {@code select}. */
+    static final String FIELDS = String.join(", ", CALLER, SERVICE, TARGET, OUTCOME);
 
     /** Counts and measures all calls in some traces, in one pass. */
     static List<CallGroup> find(MapSource source, Selection traces) throws InterruptedException {
-        String measure =
-                " | quantile_over_time(duration, .95) by (%s, %s, %s, %s)"
-                        .formatted(CALLER, SERVICE, TARGET, OUTCOME);
+        String measure = " | quantile_over_time(duration, .95) by (" + FIELDS + ")";
         List<CallGroup> groups = new ArrayList<>();
         for (Series series : source.measure(TraceSpans.where(traces, Calls.CONDITION, measure))) {
-            String above = KeyValues.text(series.labels(), CALLER);
-            String service = KeyValues.text(series.labels(), SERVICE);
-            CallTarget target = CallTarget.parse(KeyValues.text(series.labels(), TARGET));
-            SpanOutcome outcome =
-                    SpanOutcome.valueOf(
-                            KeyValues.text(series.labels(), OUTCOME).toUpperCase(Locale.ROOT));
             Distribution seconds = series.distribution().orElseThrow();
-            if (target.kind() == CallTarget.Kind.SERVICE) {
-                groups.add(new CallGroup(above, service, target, outcome, seconds));
-                continue;
-            }
-            groups.add(new CallGroup(service, "", target, outcome, seconds));
-            if (!above.isEmpty() && !above.equals(service)) {
-                // The only span of a proxy both answers a call and makes one.
-                groups.add(
+            groups.addAll(
+                    of(
+                            series.labels(),
+                            Count.of(seconds.count(), true),
+                            List.of(seconds),
+                            List.of()));
+        }
+        return groups;
+    }
+
+    /**
+     * The calls that a span of a sample stands for, by its {@link #FIELDS}; none if it is no call.
+     */
+    static List<CallGroup> of(SpanMatch span, Count calls) {
+        return KeyValues.text(span.attributes(), TARGET).isEmpty()
+                ? List.of()
+                : of(
+                        span.attributes(),
+                        calls,
+                        List.of(),
+                        List.of(new Measured(span.durationNanos() / 1e9, calls.value())));
+    }
+
+    private static List<CallGroup> of(
+            List<KeyValue> fields,
+            Count calls,
+            List<Distribution> counted,
+            List<Measured> sampled) {
+        String above = KeyValues.text(fields, CALLER);
+        String service = KeyValues.text(fields, SERVICE);
+        CallTarget target = CallTarget.parse(KeyValues.text(fields, TARGET));
+        SpanOutcome outcome =
+                SpanOutcome.valueOf(KeyValues.text(fields, OUTCOME).toUpperCase(Locale.ROOT));
+        if (target.kind() == CallTarget.Kind.SERVICE) {
+            return List.of(new CallGroup(above, service, target, outcome, calls, counted, sampled));
+        }
+        CallGroup own = new CallGroup(service, "", target, outcome, calls, counted, sampled);
+        // The only span of a proxy both answers a call and makes one.
+        return above.isEmpty() || above.equals(service)
+                ? List.of(own)
+                : List.of(
+                        own,
                         new CallGroup(
                                 above,
                                 service,
                                 new CallTarget(CallTarget.Kind.SERVICE, "", ""),
                                 outcome,
-                                seconds));
-            }
+                                calls,
+                                counted,
+                                sampled));
+    }
+
+    /** The same group with so many calls, which took as long as those of another. */
+    CallGroup with(Count number, CallGroup timed) {
+        return new CallGroup(caller, callee, target, outcome, number, timed.counted, timed.sampled);
+    }
+
+    /** The 95th percentile in seconds; of the calls that were counted, if there are any. */
+    static double p95(List<CallGroup> groups) {
+        List<Distribution> counted =
+                groups.stream().flatMap(group -> group.counted.stream()).distinct().toList();
+        if (!counted.isEmpty()) {
+            return Distribution.union(counted).quantile(0.95);
         }
-        return groups;
+        List<Measured> sampled = groups.stream().flatMap(group -> group.sampled.stream()).toList();
+        return Figures.quantile(sampled, Measured::calls, Measured::seconds, 0.95);
     }
 
     boolean lacksDatabase() {

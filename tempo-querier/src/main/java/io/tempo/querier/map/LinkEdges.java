@@ -58,7 +58,9 @@ final class LinkEdges {
                         traces.endSeconds());
         String busiest = " | count_over_time() by (%s) | topk(%d)".formatted(SERVICE, MAX_SERVICES);
         List<Edge> edges = new ArrayList<>();
-        for (Series series : source.measure(TraceSpans.where(recent, HAS_LINK, busiest))) {
+        // Rollups count links only without a query.
+        for (Series series :
+                source.measure(TraceSpans.where(recent.everything(), HAS_LINK, busiest))) {
             String service = KeyValues.text(series.labels(), SERVICE);
             String condition = Labels.equal(SERVICE, service) + " && " + HAS_LINK;
             for (String linked : linkedServices(source, recent, service, condition)) {
@@ -73,6 +75,7 @@ final class LinkEdges {
                                     0,
                                     0,
                                     true,
+                                    false,
                                     condition));
                 }
             }

@@ -1,9 +1,15 @@
 package io.tempo.querier.map;
 
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
+
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;
+import io.tempo.querier.diagnosis.Count;
+import io.tempo.querier.diagnosis.Population;
 import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.TraceSource;
 import io.tempo.querier.map.ServiceMap.Edge;
 import io.tempo.querier.map.ServiceMap.Node;
 
@@ -29,8 +35,8 @@ public final class MapBuilder {
     private final List<String> warnings = new ArrayList<>();
 
     /** An empty map. */
-    public MapBuilder(MapSource source, Selection traces) {
-        this.source = source;
+    public MapBuilder(TraceSource source, Selection traces) {
+        this.source = new MapSource(source, traces);
         this.traces = traces;
         if (!traces.canBeCounted()) {
             warnings.add(
@@ -41,7 +47,53 @@ public final class MapBuilder {
 
     /** Adds the services with their requests, and all their calls. */
     public void addCalls(Instant now) throws InterruptedException {
-        edges.addAll(new CallEdges(source, traces, warnings::add).find(now.getEpochSecond()));
+        Population population = source.population();
+        List<CallGroup> calls = population.isCounted() ? count() : estimate(population);
+        if (population.isCounted() && !population.isScanned()) {
+            calls = SampledCalls.ofSplitCalls(population).correct(calls);
+        }
+        edges.addAll(
+                new CallEdges(source, traces, warnings::add).find(calls, now.getEpochSecond()));
+    }
+
+    /** Adds the services of a sample; returns its calls. */
+    private List<CallGroup> estimate(Population population) throws InterruptedException {
+        List<CallGroup> calls = new ArrayList<>();
+        Table<String, Boolean, Count> requests = HashBasedTable.create();
+        SampledCalls.ofQuery(population)
+                .forEachSpan(
+                        (span, count) -> {
+                            calls.addAll(CallGroup.of(span, count));
+                            String kind = SampledCalls.text(span, "kind");
+                            boolean isRoot = SampledCalls.text(span, "span:parentID").matches("0*");
+                            if (kind.equals("server")
+                                    || kind.equals("consumer")
+                                    || (isRoot && !kind.equals("client"))) {
+                                requests.row(SampledCalls.text(span, Labels.SERVICE))
+                                        .merge(
+                                                SampledCalls.text(span, "span:outcome")
+                                                        .equals(SpanOutcome.FAILED.word()),
+                                                count,
+                                                Count::plus);
+                            }
+                        });
+        requests.rowMap()
+                .forEach(
+                        (service, byFailure) ->
+                                add(
+                                        Node.serviceId(service),
+                                        byFailure.values().stream()
+                                                .reduce(Count.NONE, Count::plus)
+                                                .rounded(),
+                                        byFailure.getOrDefault(true, Count.NONE).rounded()));
+        warnings.add(
+                "The query finds many traces, so the figures are estimated from a sample, and rare"
+                        + " connections without failures may be missing");
+        return calls;
+    }
+
+    /** Adds the services that were counted; returns their calls. */
+    private List<CallGroup> count() throws InterruptedException {
         String count = " | count_over_time() by (" + Labels.SERVICE + ", span:outcome)";
         for (Series series : source.measure(TraceSpans.where(traces, REQUESTS, count))) {
             long requests = Math.round(series.values()[0]);
@@ -53,6 +105,7 @@ public final class MapBuilder {
                     requests,
                     failed ? requests : 0);
         }
+        return CallGroup.find(source, traces);
     }
 
     /** Adds the span links between services that have no edge yet. */

@@ -1,24 +1,86 @@
 package io.tempo.querier.map;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.Series;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.diagnosis.Population;
 import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.TraceSource;
+import io.tempo.querier.frontend.MetricsAnswer;
 
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
-/** The queries of one map. Calls block, and fail as those of the frontend do. */
-public interface MapSource {
-    /** Runs a metrics query, with one value for its whole range. */
-    List<Series> measure(Selection query) throws InterruptedException;
+/** The queries of one map. Calls block, and fail as those of the frontend do. For one thread. */
+final class MapSource {
+
+    private final TraceSource source;
+    private final Selection traces;
+    private final Set<String> warnings = new LinkedHashSet<>();
+    private Population population;
+
+    MapSource(TraceSource source, Selection traces) {
+        this.source = source;
+        this.traces = traces;
+    }
+
+    /** The traces of the map, with the strata of calls that lack an end. */
+    Population population() throws InterruptedException {
+        if (population == null) {
+            population =
+                    Population.of(
+                            source,
+                            traces,
+                            traces.seconds(),
+                            Kind.ENTRY,
+                            Kind.ORPHAN,
+                            Kind.UNANSWERED);
+        }
+        return population;
+    }
+
+    /**
+     * Runs a metrics query, with one value for its whole range. It joins split traces only if the
+     * map's own traces were scanned, and only within their time.
+     */
+    List<Series> measure(Selection query) throws InterruptedException {
+        boolean joins =
+                population != null
+                        && population.isScanned()
+                        && query.startSeconds() >= traces.startSeconds();
+        boolean isWeighted = population != null && population.isWeighted();
+        MetricsAnswer answer =
+                source.metrics(
+                        query.query() + (isWeighted ? " with (extrapolate=true)" : ""),
+                        TimeAxis.instant(
+                                TimeUnit.SECONDS.toNanos(query.startSeconds()),
+                                TimeUnit.SECONDS.toNanos(query.endSeconds())),
+                        joins);
+        warnings.addAll(answer.warnings());
+        return answer.series();
+    }
 
     /** The newest traces of a search, each with one of its matching spans. */
-    List<TraceMatch> search(Selection query, int limit) throws InterruptedException;
+    List<TraceMatch> search(Selection query, int limit) throws InterruptedException {
+        return source.search(new TraceSource.Search(query, limit, 1));
+    }
 
     /** A trace in the time range of a selection; of a large one, its oldest spans. */
-    TracesData trace(TraceId id, Selection range) throws InterruptedException;
+    TracesData trace(TraceId id, Selection range) throws InterruptedException {
+        return source.trace(id, range);
+    }
 
     /** What was incomplete in the answers so far. */
-    List<String> warnings();
+    List<String> warnings() {
+        return Stream.concat(
+                        (population == null ? source.unreadable() : population.warnings()).stream(),
+                        warnings.stream())
+                .toList();
+    }
 }

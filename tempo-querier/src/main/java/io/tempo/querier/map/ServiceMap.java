@@ -52,6 +52,7 @@ public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnin
      *
      * @param unanswered failed calls to a service that has no span for them
      * @param linked whether only span links show it; then it has no figures
+     * @param estimated whether its figures come in part from a sample
      * @param condition TraceQL, without braces, that selects one span for each call
      */
     public record Edge(
@@ -63,5 +64,6 @@ public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnin
             long unanswered,
             double p95Ms,
             boolean linked,
+            boolean estimated,
             String condition) {}
 }

@@ -54,6 +54,7 @@ final class ServiceNodes {
                 edge.unanswered(),
                 edge.p95Ms(),
                 edge.linked(),
+                edge.estimated(),
                 edge.condition());
     }
 

@@ -80,6 +80,8 @@ final class AnswerCodec {
             }
             case Answer.Series series ->
                     done.setSeries(ByteString.copyFrom(series.series().toBytes()));
+            case Answer.Counts counts ->
+                    done.setCensus(ByteString.copyFrom(counts.census().toBytes()));
             case Answer.Ids ids -> done.setIds(SplitCodec.encode(ids));
             case Answer.Places places -> done.setPlaces(places(places));
             case Answer.Spans spans -> done.setSpans(spans(spans));
@@ -225,6 +227,7 @@ final class AnswerCodec {
                 yield new Answer.Series(
                         PartialSeries.fromBytes(task.plan(), done.getSeries().toByteArray()));
             }
+            case CENSUS -> new Answer.Counts(JobCodec.census(done.getCensus()));
             case IDS -> SplitCodec.decode(done.getIds());
             case PLACES -> places(done.getPlaces());
             case SPANS -> spans(done.getSpans());

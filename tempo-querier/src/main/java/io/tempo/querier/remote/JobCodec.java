@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.census.Census;
 import io.tempo.core.index.search.Stripes;
+import io.tempo.core.jobs.CensusMessage;
 import io.tempo.core.jobs.FindTracesMessage;
 import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.jobs.PartitionMessage;
@@ -24,6 +26,7 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.SeriesEncoding;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.Positions;
 import io.tempo.querier.job.Scope;
@@ -35,6 +38,7 @@ import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -57,6 +61,7 @@ final class JobCodec {
         switch (job.task()) {
             case SearchTask task -> message.setSearch(search(task));
             case SeriesTask task -> message.setSeries(series(task));
+            case CensusTask task -> message.setCensus(census(task));
             case TagNamesTask task -> message.setNames(names(task));
             case TagValuesTask task -> message.setValues(values(task));
             case Task.OfParts<?> _ -> message.setFind(FindTracesMessage.getDefaultInstance());
@@ -158,6 +163,28 @@ final class JobCodec {
                 .build();
     }
 
+    private static CensusMessage census(CensusTask task) {
+        CensusMessage.Builder census =
+                CensusMessage.newBuilder()
+                        .setEmpty(ByteString.copyFrom(new Census(task.plan()).toBytes()));
+        task.query().ifPresent(census::setQuery);
+        return census.build();
+    }
+
+    private static CensusTask census(CensusMessage message) {
+        return new CensusTask(
+                census(message.getEmpty()).plan(),
+                Optional.of(message.getQuery()).filter(_ -> message.hasQuery()));
+    }
+
+    static Census census(ByteString bytes) {
+        try {
+            return Census.fromBytes(bytes.asReadOnlyByteBuffer());
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
     private static TagNamesMessage names(TagNamesTask task) {
         TagNamesMessage.Builder names =
                 TagNamesMessage.newBuilder()
@@ -203,6 +230,7 @@ final class JobCodec {
         return switch (message.getTaskCase()) {
             case SEARCH -> search(message.getSearch());
             case SERIES -> series(message.getSeries());
+            case CENSUS -> census(message.getCensus());
             case NAMES -> names(message.getNames());
             case VALUES -> values(message.getValues());
             case FIND ->

@@ -40,7 +40,8 @@ final class SplitCodec {
                         .setWithout(bytes(subset.without()))
                         .setJoinsRecent(subset.joinsRecent())
                         .setSampleFrom(subset.sample().from())
-                        .setSampleTo(subset.sample().to());
+                        .setSampleTo(subset.sample().to())
+                        .setCopies(SplitMessage.Copies.valueOf(subset.copies().name()));
         switch (job.task()) {
             case Task.FindSplit find ->
                     split.getFindSplitBuilder()
@@ -86,7 +87,8 @@ final class SplitCodec {
                 new TraceSubset(
                         ids(split.getWithout()),
                         split.getJoinsRecent(),
-                        new SampleRange(split.getSampleFrom(), split.getSampleTo())));
+                        new SampleRange(split.getSampleFrom(), split.getSampleTo()),
+                        TraceSubset.Copies.valueOf(split.getCopies().name())));
     }
 
     private static PlaceShare decode(SplitMessage.Share share, JobMessage job) {

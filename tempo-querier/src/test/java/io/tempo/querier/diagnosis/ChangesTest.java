@@ -38,11 +38,14 @@ class ChangesTest {
     }
 
     private static List<String> findings(SpanSource source) throws Exception {
-        return Changes.between(
-                        source,
-                        Selection.of("", NOW, NOW + 99),
-                        Selection.of("", BEFORE, BEFORE + 99),
-                        true)
+        return source
+                .ask(
+                        traces ->
+                                Changes.between(
+                                        traces,
+                                        Selection.of("", NOW, NOW + 99),
+                                        Selection.of("", BEFORE, BEFORE + 99),
+                                        true))
                 .findings()
                 .stream()
                 .map(finding -> finding.service() + " | " + finding.text())
@@ -170,7 +173,8 @@ class ChangesTest {
                         .add(NOW, 10_000, page)
                         .add(NOW, 20, checkout)
                         .add(NOW, 20, checkout.failing("declined"));
-        assertThat(findings(source)).containsExactly("web | web checkout: new, 50% failed");
+        assertThat(findings(source))
+                .containsExactly("web | web checkout: new, 50% failed; 0 → 24 requests a minute");
         assertThat(findings(source.add(BEFORE, 40, checkout)))
                 .containsExactly("web | web checkout: 0% → 50% failed");
     }
@@ -245,11 +249,16 @@ class ChangesTest {
                     .add(second, 50, server("bank", second == NOW ? 900 : 5));
         }
         assertThat(
-                        Changes.between(
-                                        source,
-                                        Selection.of("{ duration > 500ms }", NOW, NOW + 99),
-                                        Selection.of("", NOW, NOW + 99),
-                                        false)
+                        source.ask(
+                                        traces ->
+                                                Changes.between(
+                                                        traces,
+                                                        Selection.of(
+                                                                "{ duration > 500ms }",
+                                                                NOW,
+                                                                NOW + 99),
+                                                        Selection.of("", NOW, NOW + 99),
+                                                        false))
                                 .findings())
                 .map(
                         one ->

@@ -24,7 +24,7 @@ class ErrorGroupsTest {
     }
 
     private ErrorReport report() throws Exception {
-        return ErrorGroups.find(source, Selection.of("", 1000, 1100), 10).report();
+        return source.ask(traces -> ErrorGroups.report(traces, Selection.of("", 1000, 1100), 10));
     }
 
     @Test
@@ -50,17 +50,11 @@ class ErrorGroupsTest {
         fail(2, "too long\n".repeat(100));
         assertThat(report().groups())
                 .hasSize(2)
-                .allSatisfy(
-                        group -> {
-                            Selection spans = Selection.of(group.query(), 1000, 1100);
-                            assertThat(source.search(new TraceSource.Search(spans, 99, 1)).traces())
-                                    .hasSize((int) group.requests());
-                        });
+                .allSatisfy(group -> assertThat(tracesOf(group)).isEqualTo(group.requests()));
     }
 
     private int tracesOf(Group group) {
-        Selection spans = Selection.of(group.query(), 1000, 1100);
-        return source.search(new TraceSource.Search(spans, 99, 1)).traces().size();
+        return source.count(group.query());
     }
 
     @Test
@@ -163,10 +157,7 @@ class ErrorGroupsTest {
                 .containsExactly(tuple("<ip>", 3L), tuple("bank", 1L));
         String query = groups.getFirst().query();
         assertThat(query).doesNotContain("\033");
-        assertThat(
-                        source.search(new TraceSource.Search(Selection.of(query, 1000, 1100), 9, 1))
-                                .traces())
-                .hasSize(3);
+        assertThat(source.count(query)).isEqualTo(3);
     }
 
     @Test
@@ -218,12 +209,13 @@ class ErrorGroupsTest {
     }
 
     @Test
-    void frequentErrorsWithoutAStatusMessageAreSaidToHideRareOnes() throws Exception {
+    void frequentErrorsWithoutAStatusMessageHideNoRareOne() throws Exception {
         source.add(1001, 3000, server("web", 5).with("http.status_code", "500"));
-        assertThat(report().warnings())
-                .singleElement()
-                .asString()
-                .contains("web serve", "may be missing");
+        source.add(1001, 1, server("web", 5).with("http.status_code", "503"));
+        assertThat(report().groups())
+                .map(Group::code, Group::failed)
+                .containsExactly(tuple("500", 3000L), tuple("503", 1L));
+        assertThat(report().warnings()).isEmpty();
     }
 
     @Test
@@ -240,7 +232,7 @@ class ErrorGroupsTest {
         source.add(1071, 60, server("web", 5).failing("disk full"));
         assertThat(report().groups())
                 .extracting(Group::message, Group::trend)
-                .containsExactly(tuple("disk full", "growing"), tuple("busy", ""));
+                .containsExactly(tuple("disk full", "new"), tuple("busy", ""));
     }
 
     @Test
@@ -253,7 +245,10 @@ class ErrorGroupsTest {
                 .add(recent, 1, client("web", 1).failing("500"))
                 .add(recent, 1, client("web", 1).failing("refused"));
         ErrorReport report =
-                ErrorGroups.find(source, Selection.of("", recent, recent + 2), 1).report();
+                source.ask(
+                        traces ->
+                                ErrorGroups.report(
+                                        traces, Selection.of("", recent, recent + 2), 1));
         assertThat(report.groups())
                 .map(Group::message)
                 .containsExactlyInAnyOrder("disk full", "refused");
@@ -281,11 +276,14 @@ class ErrorGroupsTest {
                         10,
                         server("proxy", 1, route.with("tenant.id", "large").sampled()).named("GET"))
                 .add(1000, 20, server("proxy", 1, route.with("tenant.id", "small")).named("GET"));
+        String id = report().groups().getFirst().id();
         ErrorImpact impact =
-                ErrorGroups.find(source, Selection.of("", 1000, 1100), 10)
-                        .impact(report().groups().getFirst().id())
+                source.ask(
+                                traces ->
+                                        ErrorGroups.impact(
+                                                traces, Selection.of("", 1000, 1100), 10, id))
                         .orElseThrow();
-        assertThat(impact.text()).startsWith("100 requests, all GET /cart");
+        assertThat(impact.text()).startsWith("about 100 requests, all GET /cart");
         assertThat(impact.fields().getFirst().values())
                 .extracting(ErrorImpact.Value::value, ErrorImpact.Value::requests)
                 .containsExactly(tuple("large", 80L), tuple("small", 20L));
@@ -294,7 +292,13 @@ class ErrorGroupsTest {
     @Test
     void oneSampledTraceAmongManyIsNoticed() throws Exception {
         source.add(1001, 5000, server("web", 1)).add(1001, 1, server("ads", 1).sampled());
-        assertThat(SamplingReport.of(source, Selection.of("", 1000, 1100)).withThreshold()).isOne();
+        assertThat(
+                        source.ask(
+                                        traces ->
+                                                SamplingReport.of(
+                                                        traces, Selection.of("", 1000, 1100)))
+                                .withThreshold())
+                .isOne();
     }
 
     @Test
@@ -303,12 +307,7 @@ class ErrorGroupsTest {
         fail(1, "invalid integer: \"chair\"");
         Group group = report().groups().getFirst();
         assertThat(group.message()).isEqualTo("invalid integer: <value>");
-        assertThat(
-                        source.search(
-                                        new TraceSource.Search(
-                                                Selection.of(group.query(), 1000, 1100), 9, 1))
-                                .traces())
-                .hasSize(2);
+        assertThat(tracesOf(group)).isEqualTo(2);
     }
 
     @Test

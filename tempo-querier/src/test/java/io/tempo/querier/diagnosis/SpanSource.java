@@ -9,33 +9,18 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.columns.SpanTable;
-import io.tempo.core.model.TraceId;
-import io.tempo.core.search.SearchExecutor;
-import io.tempo.core.search.SearchRequest;
-import io.tempo.core.search.TopTraces;
-import io.tempo.core.search.TraceOrder;
-import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.engine.SearchStats;
-import io.tempo.core.traceql.metrics.MetricsPlan;
-import io.tempo.core.traceql.metrics.MetricsRequest;
-import io.tempo.core.traceql.metrics.PartialSeries;
-import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.frontend.MetricsAnswer;
-import io.tempo.querier.frontend.QueryWork;
-import io.tempo.querier.frontend.SampleAnswer;
-import io.tempo.querier.frontend.SampleExtent;
-import io.tempo.querier.frontend.SearchAnswer;
-import io.tempo.querier.job.JobWork;
+import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.TraceColumns;
 
+import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
-/** Traces that a test describes, searched by the real engine. */
-final class SpanSource implements TraceSource {
+/** Traces that a test describes, in blocks behind a query-frontend. */
+final class SpanSource {
 
     /** In seconds. */
     static final long PRESENT = 100_000;
@@ -44,7 +29,10 @@ final class SpanSource implements TraceSource {
 
     private final TracesData.Builder spans = TracesData.newBuilder();
     private long ids;
-    private SpanTable table;
+    private IndexKit kit;
+
+    /** The block of each span, by any number; null for one block without an index. */
+    private ToLongFunction<ResourceSpans> blockOf;
 
     /**
      * A span whose children run one after the other, after its self time. A service may be written
@@ -115,7 +103,7 @@ final class SpanSource implements TraceSource {
 
     /** Adds traces that are spread evenly over the minute from a second on. */
     SpanSource add(long second, int count, Call root) {
-        table = null;
+        kit = null;
         for (int i = 0; i < count; i++) {
             add(
                     root,
@@ -162,69 +150,55 @@ final class SpanSource implements TraceSource {
         return ByteString.copyFrom(Longs.toByteArray(number));
     }
 
-    synchronized SearchAnswer search(Search search) {
-        Selection selection = search.selection();
-        TopTraces top = new TopTraces(TraceOrder.RANDOM, search.traces(), () -> 0, Long.MAX_VALUE);
-        SearchExecutor.of(TraceQl.parseAndValidate(selection.query()))
-                .evaluate(
-                        table(),
-                        new SearchRequest(
-                                selection.startSeconds() * SECOND,
-                                selection.endSeconds() * SECOND,
-                                search.spans(),
-                                () -> false),
-                        top,
-                        new SearchStats());
-        QueryWork work = new QueryWork(1, 1, 0, 0, JobWork.NONE);
-        return new SearchAnswer(top.results(), work, 0, Optional.empty());
+    /**
+     * Stores the spans in several blocks with indexes, which then answer however small they are.
+     */
+    SpanSource inBlocks(ToLongFunction<ResourceSpans> numbers) {
+        blockOf = numbers;
+        kit = null;
+        return this;
     }
 
-    @Override
-    public SampleAnswer sample(Search search, SampleExtent extent) {
-        return SampleAnswer.of(search(search).traces(), 1, List.of());
+    /** A question to the traces. */
+    interface Question<T> {
+        T of(TraceSource source) throws InterruptedException;
     }
 
-    @Override
-    public synchronized MetricsAnswer metrics(String query, TimeAxis axis, int maxSeries) {
-        MetricsPlan plan =
-                MetricsPlan.of(
-                        TraceQl.parseAndValidate(query),
-                        new MetricsRequest(axis, axis.intervals() == 1, 0, 1 << 30));
-        PartialSeries series = plan.evaluate(table(), new SearchStats(), () -> false);
-        return new MetricsAnswer(
-                axis,
-                plan.finish(series),
-                0,
-                false,
-                List.of(),
-                new QueryWork(1, 1, 0, 0, JobWork.NONE));
-    }
-
-    @Override
-    public Instant now() {
-        return Instant.ofEpochSecond(PRESENT);
-    }
-
-    @Override
-    public synchronized TracesData trace(TraceId id, Selection range) {
-        ByteString wanted = ByteString.copyFrom(id.toBytes());
-        return TracesData.newBuilder()
-                .addAllResourceSpans(
-                        spans.getResourceSpansList().stream()
-                                .filter(
-                                        one ->
-                                                one.getScopeSpans(0)
-                                                        .getSpans(0)
-                                                        .getTraceId()
-                                                        .equals(wanted))
-                                .toList())
-                .build();
-    }
-
-    private SpanTable table() {
-        if (table == null) {
-            table = new SpanTable(TraceColumns.of(spans.build()));
+    <T> T ask(Question<T> question) throws IOException, InterruptedException {
+        if (kit == null) {
+            kit = new IndexKit();
+            for (List<ResourceSpans> block :
+                    spans.getResourceSpansList().stream()
+                            .collect(
+                                    Collectors.groupingBy(
+                                            one -> blockOf == null ? 0 : blockOf.applyAsLong(one)))
+                            .values()) {
+                kit.write(
+                        TraceColumns.of(
+                                TracesData.newBuilder().addAllResourceSpans(block).build()));
+            }
+            if (blockOf != null) {
+                kit.indexAll();
+            }
         }
-        return table;
+        Instant now = Instant.ofEpochSecond(PRESENT);
+        return kit.page(
+                queries ->
+                        question.of(
+                                blockOf == null
+                                        ? new TraceSource(queries, now)
+                                        : new TraceSource(queries, now, 0)));
+    }
+
+    /** How many traces a query finds in the first minutes of the tests. */
+    int count(String query) {
+        try {
+            return ask(source ->
+                            source.search(
+                                    new TraceSource.Search(Selection.of(query, 1000, 1100), 99, 1)))
+                    .size();
+        } catch (IOException | InterruptedException e) {
+            throw new AssertionError(e);
+        }
     }
 }

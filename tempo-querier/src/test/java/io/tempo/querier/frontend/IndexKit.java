@@ -38,7 +38,7 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /** Blocks with index files in memory, and query-frontends over them. */
-final class IndexKit {
+public final class IndexKit {
     static final TenantId TENANT = TenantId.SINGLE_TENANT;
     static final long MEMORY_BYTES = 64 << 20;
 
@@ -114,11 +114,18 @@ final class IndexKit {
         return new Server(pool.queries(), new ScanScheduler(pool, 2));
     }
 
+    /** Answers a page with a server of its own. */
+    public <T> T page(PageQueries.Page<T> page) throws InterruptedException {
+        try (Server server = server()) {
+            return server.frontend.page(FrontendKit.query(), page);
+        }
+    }
+
     BlockSpec spec(BlockVersion version) {
         return BlockSpec.of(new UUID(1, ++ids), TENANT.value(), version);
     }
 
-    BlockMeta write(SpanColumns spans) throws IOException {
+    public BlockMeta write(SpanColumns spans) throws IOException {
         return write(spans, spec(BlockVersion.VPARQUET5));
     }
 
@@ -187,7 +194,7 @@ final class IndexKit {
     }
 
     /** Makes and publishes the indexes of all blocks, and the day files. */
-    void indexAll() throws IOException {
+    public void indexAll() throws IOException {
         for (BlockMeta meta : live) {
             index(meta, MEMORY_BYTES);
         }

@@ -163,34 +163,6 @@ final class IndexedQueriesTest {
     }
 
     @Test
-    void theProbeForSamplingReadsOnlyBlocksWithThresholds() throws Exception {
-        IndexKit kit = new IndexKit();
-        kit.write(spans(1, START, 100).columns());
-        TestSpans sampled = new TestSpans();
-        sampled.begin(1, 1, 0).time(START + SECOND, 1).traceState("ot=th:c").end();
-        BlockMeta block = kit.write(sampled.columns());
-        kit.indexAll();
-        SearchTask probe =
-                new SearchTask(
-                        new SearchTask.Question.TraceQlQuery(
-                                "{} with (order=\"random\", details=\"sampling\")"),
-                        new SearchTask.Limits(START, END, 100, 1, 1 << 30));
-        try (IndexKit.Server server = kit.server()) {
-            assertThat(
-                            server.frontend
-                                    .sample(
-                                            FrontendKit.query(),
-                                            probe,
-                                            new SampleExtent(0, 1, 0),
-                                            new KnownSplits())
-                                    .traces())
-                    .extracting(drawn -> drawn.trace().details().adjustedCount())
-                    .containsExactly(4.0);
-            assertThat(blocksRead(server)).containsExactly(block.blockId().toString());
-        }
-    }
-
-    @Test
     void aSubsetCountsWholeTracesAndIsNotScaled() throws Exception {
         try (IndexKit.Server server = FORTNIGHT.server()) {
             for (String spans : List.of("{ }", "{ trace:duration > 1s }")) {

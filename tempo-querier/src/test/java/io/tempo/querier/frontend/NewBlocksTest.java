@@ -111,22 +111,6 @@ final class NewBlocksTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void theIndexTellsThatNoTraceWasSampled(Where where) throws Exception {
-        SearchTask probe =
-                new SearchTask(
-                        new SearchTask.Question.TraceQlQuery(
-                                "{ } with (order=`random`, details=`sampling`)"),
-                        new SearchTask.Limits(START, START + 10 * MINUTE, 100, 1, 1L << 30));
-        try (IndexKit.Server server = kit(where).server()) {
-            SampleExtent all = new SampleExtent(0, 1, 0);
-            SampleAnswer answer =
-                    server.frontend.sample(FrontendKit.query(), probe, all, new KnownSplits());
-            assertThat(answer.traces()).isEmpty();
-        }
-    }
-
     @Test
     void rollupsAnswerExtrapolatedCountsOnlyInBlocksWithoutThresholds() throws Exception {
         IndexKit kit = new IndexKit();

@@ -90,35 +90,6 @@ final class QueryFrontendTest {
     }
 
     @Test
-    void aSampleOfLessDataIsPartOfTheSampleOfMore() throws Exception {
-        FrontendKit kit = new FrontendKit();
-        String all = "{ } with (order=`random`)";
-        with(
-                kit,
-                new Querier(kit.store),
-                2,
-                () -> {
-                    List<List<SampleAnswer.Drawn>> samples = new ArrayList<>();
-                    for (double share : new double[] {0.25, 0.5, 1}) {
-                        SampleAnswer sample =
-                                kit.frontend.sample(
-                                        FrontendKit.query(), FrontendKit.search(all, 1000),
-                                        new SampleExtent(0, share, 0),
-                                        new KnownSplits());
-                        assertThat(sample.dataShare()).isEqualTo(share);
-                        assertThat((double) sample.traces().size() / FrontendKit.TRACES)
-                                .isBetween(share - 0.2, share + 0.2);
-                        samples.add(sample.traces());
-                    }
-                    assertThat(samples.get(0)).isSubsetOf(samples.get(1));
-                    assertThat(samples.get(2))
-                            .containsAll(samples.get(1))
-                            .map(SampleAnswer.Drawn::trace)
-                            .isEqualTo(search(kit, FrontendKit.query(), all, 1000).traces());
-                });
-    }
-
-    @Test
     void everySpanIsCountedOnce() throws Exception {
         FrontendKit kit = new FrontendKit();
         with(

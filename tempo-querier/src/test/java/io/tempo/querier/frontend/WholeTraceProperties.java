@@ -54,7 +54,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -90,7 +89,7 @@ final class WholeTraceProperties {
                         .as(query)
                         .isEqualTo(series(truth, query, ALL_TIME));
             }
-            KnownSplits known = new KnownSplits();
+
             for (int i = 0; i < QUERIES; i++) {
                 String query = data.query();
                 long start = START + random.nextInt(MINUTES) * MINUTE;
@@ -121,10 +120,10 @@ final class WholeTraceProperties {
                             .isEqualTo(series(truth, metrics, window));
                 }
                 SearchTask sample = task(query + " with (order=`random`)", some, limit);
-                assertThat(sample(cut, sample, known))
+                assertThat(sample(cut, sample))
                         .as("a sample of %s", query)
-                        .isEqualTo(sample(truth, sample, new KnownSplits()));
-                Statistics.collect(sample(truth, sample, new KnownSplits()).isEmpty());
+                        .isEqualTo(sample(truth, sample));
+                Statistics.collect(sample(truth, sample).isEmpty());
             }
         }
         Statistics.coverage(empty -> empty.check(false).percentage(p -> p > 40));
@@ -160,34 +159,6 @@ final class WholeTraceProperties {
                                     .traces())
                     .hasSize(300);
             assertThat(joined).containsExactly(300);
-        }
-    }
-
-    @Example
-    void theSamplesOfARequestFindSplitTracesOnceUnlessBlocksAreMerged() throws Exception {
-        IndexKit kit = new IndexKit();
-        for (int span = 1; span <= 3; span++) {
-            TestSpans part = new TestSpans();
-            part.begin(1, span, span - 1).time(START, 1).end();
-            kit.write(part.columns());
-        }
-        AtomicInteger finds = new AtomicInteger();
-        kit.wire =
-                querier ->
-                        (job, control) -> {
-                            finds.addAndGet(job.task() instanceof Task.FindSplit ? 1 : 0);
-                            return querier.run(job, control);
-                        };
-        KnownSplits known = new KnownSplits();
-        SearchTask whole = task("{ } | count() = 3 with (order=`random`)", ALL_TIME, 10);
-        for (int expected : List.of(1, 1, 2)) {
-            if (expected == 2) {
-                kit.merge(List.copyOf(kit.live.subList(0, 2)), null);
-            }
-            try (IndexKit.Server server = kit.server()) {
-                assertThat(sample(server, whole, known)).hasSize(1);
-                assertThat(finds).hasValue(expected);
-            }
         }
     }
 
@@ -359,14 +330,14 @@ final class WholeTraceProperties {
         return pages;
     }
 
-    private static List<Object> sample(IndexKit.Server server, SearchTask task, KnownSplits known)
+    private static List<Object> sample(IndexKit.Server server, SearchTask task)
             throws InterruptedException {
         return server
                 .frontend
-                .sample(FrontendKit.query(), task, new SampleExtent(0, 1, 0), known)
+                .search(FrontendKit.query(), task, PartialAnswers.unwanted())
                 .traces()
                 .stream()
-                .map(drawn -> shown(drawn.trace()))
+                .map(WholeTraceProperties::shown)
                 .toList();
     }
 

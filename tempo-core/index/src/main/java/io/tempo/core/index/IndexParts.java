@@ -11,6 +11,7 @@ import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.flat.FlatTablePart;
 import io.tempo.core.index.rollup.RollupPart;
+import io.tempo.core.index.sample.SamplePart;
 import io.tempo.core.index.search.TimesPart;
 import io.tempo.core.index.search.ValuesPart;
 
@@ -27,7 +28,12 @@ import java.util.stream.Stream;
 /** Writes index files with all their parts. */
 final class IndexParts {
     static final List<IndexPart> ALL =
-            List.of(new TimesPart(), new RollupPart(), new ValuesPart(), new FlatTablePart());
+            List.of(
+                    new TimesPart(),
+                    new RollupPart(),
+                    new ValuesPart(),
+                    new FlatTablePart(),
+                    new SamplePart());
 
     /** A quarter, less a margin for the heads and for a day file's longer row group numbers. */
     private static final double SHARE_OF_BLOCK = 0.24;
@@ -36,6 +42,11 @@ final class IndexParts {
     private static final long LEAST_ROW_GROUP_BYTES = 1 << 20;
 
     private IndexParts() {}
+
+    /** Whether the index of a block has the current versions of its parts. */
+    static boolean areCurrentIn(IndexFile index) throws IOException {
+        return SamplePart.isIn(index) && FlatTablePart.isCurrentIn(index);
+    }
 
     /** Writes the index of a block; returns its size. Reads one row group at a time. */
     static long writeBlock(

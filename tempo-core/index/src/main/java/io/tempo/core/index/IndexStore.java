@@ -11,7 +11,6 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexVersionException;
 import io.tempo.core.index.file.Weighed;
-import io.tempo.core.index.flat.FlatTablePart;
 import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
@@ -370,7 +369,7 @@ public final class IndexStore {
                     index.key(),
                     index.size(),
                     index.blocks(),
-                    !FlatTablePart.isCurrentIn(open(index)));
+                    !IndexParts.areCurrentIn(open(index)));
         } catch (IOException e) {
             log.debug("{} is checked at the next survey: {}", index.key(), e.getMessage());
             return index;
@@ -488,7 +487,7 @@ public final class IndexStore {
         }
         try {
             IndexFile file = open(entry.get());
-            return file.memberOf(meta) == 0 && FlatTablePart.isCurrentIn(file)
+            return file.memberOf(meta) == 0 && IndexParts.areCurrentIn(file)
                     ? entry
                     : Optional.empty();
         } catch (DamagedIndexException | IndexVersionException e) {

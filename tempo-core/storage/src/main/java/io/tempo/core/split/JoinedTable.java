@@ -100,7 +100,8 @@ public final class JoinedTable implements TraceTable {
                         .toArray(int[][]::new);
     }
 
-    static TraceIds idsOf(TraceTable table) {
+    /** The ids of a table whose traces ascend. */
+    public static TraceIds idsOf(TraceTable table) {
         TraceIds.Builder ids = new TraceIds.Builder();
         for (int trace = 0; trace < table.traceCount(); trace++) {
             ids.add(table.traceId(trace));

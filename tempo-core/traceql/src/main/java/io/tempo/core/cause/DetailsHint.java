@@ -17,9 +17,7 @@ public enum DetailsHint {
     /** For groups of errors: more errors of a trace, each with a filter that finds it. */
     ERRORS(new Static.StringValue("errors")),
     /** For comparisons: the cause and the call tree. */
-    CALLS(new Static.StringValue("calls")),
-    /** Only the largest adjusted count among the spans, which reads one column. */
-    SAMPLING(new Static.StringValue("sampling"));
+    CALLS(new Static.StringValue("calls"));
 
     private static final String NAME = "details";
 

@@ -16,12 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 
 /** Computes the {@link TraceDetails} of traces of one table. Not thread-safe. */
 public final class DetailsReader {
 
-    private static final List<TableColumn> COLUMNS =
+    /** What to read first. The keys tell where outcomes and texts are. */
+    public static final List<TableColumn> COLUMNS =
             List.of(
                     NumberField.SPAN_PARENT_ID,
                     NumberField.SPAN_KIND,
@@ -49,16 +49,9 @@ public final class DetailsReader {
         this.texts = new SpanTexts(table);
     }
 
-    /** What to read first for a hint. The keys tell where outcomes and texts are. */
-    public static List<TableColumn> columns(DetailsHint hint) {
-        return hint == DetailsHint.SAMPLING ? List.of(StringField.SPAN_TRACE_STATE) : COLUMNS;
-    }
-
     /** The details of a trace, by its position in the table. */
     public TraceDetails read(int trace) {
-        if (hint == DetailsHint.SAMPLING) {
-            return sampling(trace);
-        }
+
         texts.readAhead();
         SpanTree tree = new SpanTree(table, trace);
         if (tree.roots().length == 0) {
@@ -75,7 +68,7 @@ public final class DetailsReader {
                 switch (hint) {
                     case CAUSE -> MAX_ERRORS_SHOWN;
                     case ERRORS -> MAX_ERRORS_GROUPED;
-                    case CALLS, SAMPLING -> 0;
+                    case CALLS -> 0;
                 };
         int count = 0;
         for (int span : cause.origins()) {
@@ -98,7 +91,7 @@ public final class DetailsReader {
                 switch (hint) {
                     case CALLS -> CallPaths.of(tree, texts, cause);
                     case ERRORS -> CallPaths.failedOperations(tree, texts);
-                    case CAUSE, SAMPLING -> List.of();
+                    case CAUSE -> List.of();
                 });
     }
 
@@ -165,19 +158,6 @@ public final class DetailsReader {
         return error.setServiceName(service(span)).setUncertain(cause.isUncertain(span)).build();
     }
 
-    private TraceDetails sampling(int trace) {
-        int[] starts = table.traceSpanStart();
-        double count =
-                IntStream.range(starts[trace], starts[trace + 1])
-                        .mapToDouble(texts::adjustedCount)
-                        .max()
-                        .orElse(1);
-        TraceRequest request =
-                TraceRequest.newBuilder().setAdjustedCount(count > 1 ? count : 0).build();
-        return new TraceDetails(
-                Outcome.NO_ERRORS, request, Optional.empty(), List.of(), 0, 0, List.of());
-    }
-
     private static String unless(String sent, String name) {
         return name.equals(sent) ? "" : name;
     }
@@ -199,6 +179,9 @@ public final class DetailsReader {
             request.setOperation(texts.operation(named)).setOperationServiceName(service(named));
         }
         request.setBackground(texts.isBackground(tree.trace()));
+        if (hint == DetailsHint.ERRORS) {
+            request.setStartTimeUnixNano(tree.start(top)).setDurationNanos(tree.duration(top));
+        }
         request.setIncomplete(hint != DetailsHint.CAUSE && !tree.isComplete());
         // Thresholds belong to spans, and a trace shows an error if any failed span was kept.
         double count =

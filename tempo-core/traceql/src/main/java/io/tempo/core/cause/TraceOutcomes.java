@@ -38,7 +38,7 @@ public final class TraceOutcomes {
         int[] withErrors = withErrors(table);
         if (withErrors.length > 0) {
             TraceTable selected = table.select(withErrors);
-            selected.readAhead(DetailsReader.columns(DetailsHint.CAUSE));
+            selected.readAhead(DetailsReader.COLUMNS);
             SpanTexts texts = new SpanTexts(selected);
             texts.readAhead();
             for (int i = 0; i < withErrors.length; i++) {

@@ -189,7 +189,7 @@ final class TableSearch {
                                     NumberField.SPAN_START,
                                     NumberField.SPAN_DURATION));
             columns.addAll(plan.selectedColumns());
-            hint.ifPresent(wanted -> columns.addAll(DetailsReader.columns(wanted)));
+            hint.ifPresent(_ -> columns.addAll(DetailsReader.COLUMNS));
             source.readAhead(columns);
         }
     }

@@ -140,4 +140,11 @@ public final class IndexWriter {
         maxBytes = LongMath.saturatedAdd(maxBytes, stored.length());
         return append(stored);
     }
+
+    /** Likewise as {@link #page}, for a part that no day file repeats. */
+    public int pageBeyondLimit(String part, byte[] content) throws IOException {
+        IndexPage page = appendBeyondLimit(StoredPage.of(content));
+        maxBytes = LongMath.saturatedAdd(maxBytes, page.length());
+        return add(part, page);
+    }
 }

@@ -1,0 +1,201 @@
+package io.tempo.core.index.sample;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.census.Census;
+import io.tempo.core.census.CensusPlan;
+import io.tempo.core.census.Member;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.file.IndexPage;
+import io.tempo.core.index.file.IndexPart;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.file.StoredPage;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.otlp.TraceEncoder;
+import io.tempo.core.parquet.ReadGate;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Takes the census of one block, and copies its members. For one thread. */
+final class SampleBuilder implements IndexPart.Builder {
+
+    /** The copies have at most one span in so many. */
+    private static final int MAX_PART = 25;
+
+    private static final int LEAST_SPANS = 2_000;
+
+    /** A larger part of a trace is listed, but read from the block. */
+    private static final int MAX_TRACE_SPANS = 2_000;
+
+    private static final int MAX_TRACE_BYTES = 4 << 20;
+
+    /** Before compression. A query decompresses whole pages for a few traces. */
+    private static final int PAGE_BYTES = 192 << 10;
+
+    /** A span as columns and as OTLP takes about so many times its bytes in the block. */
+    private static final int EXPANSION = 20;
+
+    private final BlockReader block;
+    private final long memoryBytes;
+    private final Census census;
+    private final Map<TraceId, Integer> spanCounts = new HashMap<>();
+    private final List<IndexPage> pages = new ArrayList<>();
+    private final Map<TraceId, StoredSample.Copy> copies = new HashMap<>();
+    private long spans;
+
+    /**
+     * The sample grows with the root of the block's size: a query needs no more of a long range.
+     */
+    SampleBuilder(BlockReader block, long memoryBytes) {
+        this.block = block;
+        this.memoryBytes = memoryBytes;
+        double root = Math.sqrt((double) Math.max(1, block.meta().totalObjects()));
+        int few = Math.max(2, (int) root / 64);
+        this.census =
+                new Census(
+                        CensusPlan.ofAllTimes(
+                                Map.of(
+                                        Kind.TRACE,
+                                        1,
+                                        Kind.REQUEST,
+                                        0,
+                                        Kind.DOUBTFUL,
+                                        few,
+                                        Kind.ERROR,
+                                        Math.max(8, (int) root / 8),
+                                        Kind.ENTRY,
+                                        few,
+                                        Kind.INNER,
+                                        0,
+                                        Kind.ORPHAN,
+                                        few,
+                                        Kind.UNANSWERED,
+                                        few),
+                                2 / root));
+    }
+
+    @Override
+    public void add(int rowGroup, TraceTable table) {
+        census.add(table);
+        spans += table.spanCount();
+        Set<TraceId> members = priorities().keySet();
+        spanCounts.keySet().retainAll(members);
+        int[] first = table.traceSpanStart();
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            TraceId id = table.traceId(trace);
+            if (members.contains(id)) {
+                spanCounts.put(id, first[trace + 1] - first[trace]);
+            }
+        }
+    }
+
+    /**
+     * The members, each with its place in the file: errors first, then by the rank within their
+     * strata. So a query that wants a few of each stratum reads the beginning.
+     */
+    private Map<TraceId, Double> priorities() {
+        Map<TraceId, Double> priorities = new HashMap<>();
+        census.tallies()
+                .forEach(
+                        (stratum, tally) -> {
+                            List<Member> members = tally.members();
+                            for (int rank = 0; rank < members.size(); rank++) {
+                                double share = (double) rank / members.size();
+                                priorities.merge(
+                                        members.get(rank).trace(),
+                                        stratum.kind() == Kind.ERROR ? share - 1 : share,
+                                        Math::min);
+                            }
+                        });
+        return priorities;
+    }
+
+    private long copiedSpans(TraceId id) {
+        int count = spanCounts.getOrDefault(id, 0);
+        return count > MAX_TRACE_SPANS ? 0 : count;
+    }
+
+    @Override
+    public void write(IndexWriter out) throws IOException {
+        long maxSpans = Math.max(LEAST_SPANS, spans / MAX_PART);
+        Map<TraceId, Double> priorities = priorities();
+        while (priorities.keySet().stream().mapToLong(this::copiedSpans).sum() > maxSpans
+                && census.plan().leastShare() * (double) block.meta().totalObjects() > 1) {
+            census.halveMembers();
+            priorities = priorities();
+        }
+        List<TraceId> order =
+                priorities.keySet().stream()
+                        .sorted(
+                                Comparator.<TraceId, Double>comparing(priorities::get)
+                                        .thenComparing(Comparator.naturalOrder()))
+                        .toList();
+        // Each batch reads the block once more; most blocks need only one.
+        double batchSpans =
+                (double) memoryBytes * spans / EXPANSION / Math.max(1, block.meta().size());
+        List<TraceId> batch = new ArrayList<>();
+        long copied = 0;
+        long batched = 0;
+        for (TraceId id : order) {
+            copies.put(id, StoredSample.Copy.IN_BLOCK);
+            copied += copiedSpans(id);
+            if (copiedSpans(id) > 0 && copied <= maxSpans) {
+                batch.add(id);
+                batched += copiedSpans(id);
+            }
+            if (batched > batchSpans) {
+                copy(batch, out);
+                batch.clear();
+                batched = 0;
+            }
+        }
+        copy(batch, out);
+        out.pageBeyondLimit(SamplePart.DIRECTORY, StoredSample.encode(census, pages, copies));
+    }
+
+    private void copy(List<TraceId> traces, IndexWriter out) throws IOException {
+        Map<TraceId, byte[]> encoded = new HashMap<>();
+        for (SpanColumns columns : block.findTraces(TraceIds.of(traces), ReadGate.OPEN)) {
+            TraceLayout layout = TraceLayout.of(columns);
+            for (int trace = 0; trace < layout.traceCount; trace++) {
+                int from = layout.traceSpanStart[trace];
+                encoded.put(
+                        columns.traceId(layout.traces[trace]),
+                        TraceEncoder.encode(
+                                columns,
+                                layout.spans,
+                                from,
+                                layout.traceSpanStart[trace + 1] - from));
+            }
+        }
+        ByteArrayOutputStream page = new ByteArrayOutputStream();
+        for (TraceId id : traces) {
+            byte[] trace = encoded.remove(id);
+            if (trace != null && trace.length <= MAX_TRACE_BYTES) {
+                copies.put(id, new StoredSample.Copy(pages.size(), page.size(), trace.length));
+                page.writeBytes(trace);
+            }
+            if (page.size() >= PAGE_BYTES) {
+                endPage(page, out);
+            }
+        }
+        endPage(page, out);
+    }
+
+    private void endPage(ByteArrayOutputStream page, IndexWriter out) throws IOException {
+        if (page.size() > 0) {
+            pages.add(out.appendBeyondLimit(StoredPage.of(page.toByteArray())));
+            page.reset();
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package io.tempo.core.census;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+
+import java.io.IOException;
+import java.util.Arrays;
+
+/** Sparse counts by step and by bin of durations. Not thread-safe. */
+public final class Cells {
+
+    static final int STEP_BITS = 33;
+    private static final int BIN_BITS = 8;
+    private static final int COUNT_BITS = Long.SIZE - 1 - STEP_BITS - BIN_BITS;
+    private static final long MAX_COUNT = (1L << COUNT_BITS) - 1;
+
+    /** Step, bin and count in one number, so that a plain sort brings equal cells together. */
+    private long[] entries = new long[4];
+
+    private int size;
+
+    /** Takes counts. A cell with a very large count comes several times. */
+    public interface Visitor {
+        void accept(long step, int bin, long count);
+    }
+
+    /**
+     * Bin {@code b} has the durations of more than 2^((b - 1) / 2) nanoseconds, up to 2^(b / 2).
+     */
+    public static int binOf(long nanos) {
+        if (nanos <= 1) {
+            return 0;
+        }
+        int power = Long.SIZE - Long.numberOfLeadingZeros(nanos - 1);
+        return 2 * power - (nanos <= Math.round(Math.scalb(Math.sqrt(0.5), power)) ? 1 : 0);
+    }
+
+    void add(long step, int bin, long count) {
+        long cell = (step << BIN_BITS | bin) << COUNT_BITS;
+        for (long left = count; left > 0; left -= MAX_COUNT) {
+            if (size == entries.length) {
+                compact();
+                entries =
+                        size > entries.length / 2
+                                ? Arrays.copyOf(entries, 2 * entries.length)
+                                : entries;
+            }
+            append(cell | Math.min(left, MAX_COUNT));
+        }
+    }
+
+    private void append(long entry) {
+        long count = entry & MAX_COUNT;
+        if (size > 0
+                && (entries[size - 1] + count) >> COUNT_BITS == entry >> COUNT_BITS
+                && entries[size - 1] >> COUNT_BITS == entry >> COUNT_BITS) {
+            entries[size - 1] += count;
+        } else {
+            entries[size++] = entry;
+        }
+    }
+
+    /** Sorts the cells, and adds up equal ones. */
+    void compact() {
+        int all = size;
+        Arrays.sort(entries, 0, all);
+        size = 0;
+        for (int i = 0; i < all; i++) {
+            append(entries[i]);
+        }
+    }
+
+    /** Visits the cells; in ascending order only after {@link #compact}. */
+    public void forEach(Visitor visitor) {
+        for (int i = 0; i < size; i++) {
+            long cell = entries[i] >> COUNT_BITS;
+            visitor.accept(
+                    cell >> BIN_BITS, (int) cell & ((1 << BIN_BITS) - 1), entries[i] & MAX_COUNT);
+        }
+    }
+
+    void write(CodedOutputStream out) throws IOException {
+        compact();
+        out.writeUInt32NoTag(size);
+        long before = 0;
+        for (int i = 0; i < size; i++) {
+            long cell = entries[i] >> COUNT_BITS;
+            out.writeUInt64NoTag(cell - before);
+            out.writeUInt64NoTag(entries[i] & MAX_COUNT);
+            before = cell;
+        }
+    }
+
+    /** Adds what {@link #write} wrote; returns the sum of the counts. */
+    long read(CodedInputStream in, long steps) throws IOException {
+        long total = 0;
+        long cell = 0;
+        for (int left = in.readUInt32(); left > 0; left--) {
+            cell += in.readUInt64();
+            long count = in.readUInt64();
+            if (cell < 0 || cell >> BIN_BITS >= steps || count < 1 || count > MAX_COUNT) {
+                throw new IOException(
+                        "a census has %d in step %d of %d"
+                                .formatted(count, cell >> BIN_BITS, steps));
+            }
+            add(cell >> BIN_BITS, (int) cell & ((1 << BIN_BITS) - 1), count);
+            total += count;
+        }
+        return total;
+    }
+
+    long memoryBytes() {
+        return (long) Long.BYTES * entries.length;
+    }
+}

@@ -1,0 +1,80 @@
+package io.tempo.core.census;
+
+import com.google.common.collect.Maps;
+
+import java.util.Map;
+
+/**
+ * What a census counts, and how many members it keeps.
+ *
+ * @param startSecond the first that counts, in unix time
+ * @param endSecond the last that counts. It belongs to the last step, even if it would begin one
+ * @param members for each kind that is counted, the members to keep of each of its strata. Requests
+ *     are counted together with doubtful tops, and orphans with unanswered calls
+ * @param leastShare members whose {@link Member#lot} is below this are kept beyond that number
+ */
+public record CensusPlan(
+        long startSecond,
+        long endSecond,
+        long stepSeconds,
+        Map<Stratum.Kind, Integer> members,
+        double leastShare) {
+
+    /** The last second that a census can have. */
+    static final long MAX_SECOND = (1L << Cells.STEP_BITS) - 1;
+
+    public CensusPlan {
+        members = Maps.immutableEnumMap(members);
+        if (startSecond < 0
+                || endSecond < startSecond
+                || endSecond > MAX_SECOND
+                || stepSeconds < 1) {
+            throw new IllegalArgumentException(
+                    "expected a time range and a step, got %d to %d by %d"
+                            .formatted(startSecond, endSecond, stepSeconds));
+        }
+    }
+
+    /** Each second of all times. */
+    public static CensusPlan ofAllTimes(Map<Stratum.Kind, Integer> members, double leastShare) {
+        return new CensusPlan(0, MAX_SECOND, 1, members, leastShare);
+    }
+
+    public long steps() {
+        return Math.max(1, Math.ceilDiv(endSecond - startSecond, stepSeconds));
+    }
+
+    public boolean counts(Stratum.Kind kind) {
+        return members.containsKey(kind);
+    }
+
+    public boolean covers(long second) {
+        return second >= startSecond && second <= endSecond;
+    }
+
+    /** The step of a second; the first or last one if it is outside of the range. */
+    public long stepOf(long second) {
+        return Math.clamp((second - startSecond) / stepSeconds, 0, steps() - 1);
+    }
+
+    int membersOf(Stratum.Kind kind) {
+        return kind == Stratum.Kind.REQUEST || kind == Stratum.Kind.INNER
+                ? 0
+                : members.getOrDefault(kind, 0);
+    }
+
+    /** The same with half the members, but at least one of each error. */
+    CensusPlan halved() {
+        return new CensusPlan(
+                startSecond,
+                endSecond,
+                stepSeconds,
+                Maps.transformEntries(
+                        members,
+                        (kind, count) ->
+                                Math.max(
+                                        count / 2,
+                                        kind == Stratum.Kind.ERROR ? Math.min(1, count) : 0)),
+                leastShare / 2);
+    }
+}

@@ -1,0 +1,81 @@
+package io.tempo.querier;
+
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.sample.StoredSample;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.split.PartSource;
+import io.tempo.core.split.Place;
+import io.tempo.core.split.TraceBatches;
+import io.tempo.querier.job.TraceSubset;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** A block whose traces are read from the copies in its sample. For one thread at a time. */
+final class SampledPlace implements PartSource {
+
+    private final Place block;
+    private final BlockIndexReader index;
+    private final TraceSubset.Copies copies;
+
+    SampledPlace(Place block, BlockIndexReader index, TraceSubset.Copies copies) {
+        this.block = block;
+        this.index = index;
+        this.copies = copies;
+    }
+
+    /** Recent data, of which only blocks have a sample. */
+    static PartSource of(RecentPart part, TraceSubset.Copies copies) {
+        return part instanceof BlockPart local && copies != TraceSubset.Copies.IGNORED
+                ? new SampledPlace(Place.of(part), BlockIndexReader.ofLocal(local), copies)
+                : Place.of(part);
+    }
+
+    @Override
+    public Bounds times() {
+        return block.times();
+    }
+
+    @Override
+    public Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException {
+        List<TraceTable> tables = new ArrayList<>();
+        TraceIds rest = ids;
+        StoredSample sample = index.sample(gate).orElse(null);
+        if (sample != null) {
+            TraceIds copied = ids.filter(sample::hasCopy);
+            if (copied.size() > 1 && sample.bytes(copied) > TraceBatches.MAX_BYTES) {
+                return Optional.empty();
+            }
+            if (copied.isEmpty() || read(sample, copied, gate).map(tables::add).isPresent()) {
+                rest =
+                        ids.filter(
+                                id ->
+                                        !copied.contains(id)
+                                                && (copies == TraceSubset.Copies.FIRST
+                                                        || sample.isMember(id)));
+            }
+        }
+        // Most blocks have none of them, which their bloom filters tell.
+        rest = rest.isEmpty() ? rest : block.among(rest);
+        if (!rest.isEmpty()) {
+            tables.addAll(block.parts(rest, gate).orElseThrow());
+        }
+        return Optional.of(tables);
+    }
+
+    /** Empty if the index cannot be read. */
+    private Optional<SpanTable> read(StoredSample sample, TraceIds traces, ReadGate gate) {
+        gate.beforeRead(sample.bytes(traces));
+        Optional<SpanColumns> columns = index.read(file -> Optional.of(sample.read(file, traces)));
+        gate.afterRead();
+        return columns.map(SpanTable::new);
+    }
+}

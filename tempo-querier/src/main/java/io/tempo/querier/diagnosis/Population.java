@@ -1,0 +1,300 @@
+package io.tempo.querier.diagnosis;
+
+import com.google.common.collect.Maps;
+
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.census.Census;
+import io.tempo.core.census.Member;
+import io.tempo.core.census.Stratum;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.Tally;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.names.Services;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.querier.job.TraceSubset.Copies;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The traces of a selection: their {@link Census}, from which samples are drawn. Usually that is
+ * the sum of what the blocks have stored, and counts parts of all traces. Small data is scanned
+ * instead, and so is the data for a query that finds too few of the stored members. For one thread.
+ */
+public final class Population {
+
+    /** The members that a census keeps, unless a page needs none of a kind. */
+    private static final Map<Kind, Integer> MEMBERS =
+            Map.of(
+                    Kind.TRACE,
+                    3000,
+                    Kind.DOUBTFUL,
+                    30,
+                    Kind.ERROR,
+                    2000,
+                    Kind.ENTRY,
+                    500,
+                    Kind.ORPHAN,
+                    30,
+                    Kind.UNANSWERED,
+                    30);
+
+    /**
+     * The traces that are tested against a query: of all, and of each stratum that may have many
+     * matches.
+     */
+    private static final int TESTED_TRACES = 2000;
+
+    private static final int TESTED_MEMBERS = 100;
+
+    /**
+     * With a smaller sample of its traces, a query is rare enough for the indexes to find them all.
+     */
+    private static final int LEAST_MATCHES = 20;
+
+    private final TraceSource source;
+    private final Selection selection;
+    private final Census census;
+    private final boolean isScanned;
+    private final Population stored;
+    private Population everything;
+    private Sample matches;
+
+    private Population(
+            TraceSource source,
+            Selection selection,
+            Census census,
+            boolean isScanned,
+            Population stored) {
+        this.source = source;
+        this.selection = selection;
+        this.census = census;
+        this.isScanned = isScanned;
+        this.stored = stored == null ? this : stored;
+    }
+
+    /** Counts some kinds of strata, in steps of a length. */
+    public static Population of(
+            TraceSource source, Selection selection, long stepSeconds, Kind... kinds)
+            throws InterruptedException {
+        Map<Kind, Integer> members = new EnumMap<>(Kind.class);
+        Arrays.stream(kinds).forEach(kind -> members.put(kind, MEMBERS.getOrDefault(kind, 0)));
+        members.putIfAbsent(Kind.TRACE, 0);
+        if (!selection.isEverything()) {
+            Stream.of(Kind.TRACE, Kind.ERROR, Kind.ENTRY)
+                    .forEach(kind -> members.put(kind, MEMBERS.get(kind)));
+        }
+        Census census = source.census(selection.plan(stepSeconds, members), Optional.empty());
+        return new Population(source, selection.everything(), census, false, null)
+                .narrowed(selection);
+    }
+
+    private Population narrowed(Selection wanted) throws InterruptedException {
+        Population all = new Population(source, wanted, census, false, this);
+        if (census.tallies().isEmpty()) {
+            return all;
+        }
+        long traces = census.of(Kind.TRACE).values().stream().mapToLong(Tally::count).sum();
+        return source.isSmall(wanted, traces)
+                        || (!wanted.isEverything() && effectiveSize(all.matches()) < LEAST_MATCHES)
+                ? all.scanned()
+                : all;
+    }
+
+    /** The size of a uniform sample that is as precise (Kish, 1965). */
+    private static double effectiveSize(Sample sample) {
+        double sum = sample.traces().stream().mapToDouble(WeightedTrace::weight).sum();
+        return sum == 0
+                ? 0
+                : sum
+                        * sum
+                        / sample.traces().stream()
+                                .mapToDouble(one -> one.weight() * one.weight())
+                                .sum();
+    }
+
+    /** The same traces with an exact census, at a cost that grows with the data. */
+    Population scanned() throws InterruptedException {
+        return isScanned
+                ? this
+                : new Population(
+                        source,
+                        selection,
+                        source.census(census.plan(), Optional.of(selection.query())),
+                        true,
+                        stored);
+    }
+
+    /** All traces of the same time. */
+    Population everything() throws InterruptedException {
+        if (everything == null) {
+            everything = selection.isEverything() ? this : stored.narrowed(selection.everything());
+        }
+        return everything;
+    }
+
+    public TraceSource source() {
+        return source;
+    }
+
+    public Selection selection() {
+        return selection;
+    }
+
+    public Census census() {
+        return census;
+    }
+
+    /** The census of the parts of all traces, whatever the query. */
+    public Census storedCensus() {
+        return stored.census;
+    }
+
+    /** Whether the census counts whole traces, so that it needs no correction. */
+    public boolean isScanned() {
+        return isScanned;
+    }
+
+    /** Whether the census has only traces of the selection; if not, a sample tells their share. */
+    public boolean isCounted() {
+        return isScanned || selection.isEverything();
+    }
+
+    /**
+     * A sample with errors, in which a query that is not counted has as many traces as is cheap.
+     */
+    Sample matches() throws InterruptedException {
+        if (matches == null) {
+            matches =
+                    draw(
+                            sizes(TESTED_TRACES, TESTED_MEMBERS, 0),
+                            Sample.Request.of(selection, DetailsHint.ERRORS));
+        }
+        return matches;
+    }
+
+    /**
+     * The members to draw of each stratum: of all traces, of each error, and of each entry
+     * operation. If the query names a service, the operations of that service stand in for all
+     * traces.
+     */
+    public ToIntFunction<Stratum> sizes(int traces, int errors, int entries) {
+        Optional<String> service = isCounted() ? Optional.empty() : selection.service();
+        boolean hasEntries =
+                census.of(Kind.ENTRY).keySet().stream()
+                        .anyMatch(
+                                one -> service.equals(Optional.of(Services.nameIn(one.service()))));
+        return stratum ->
+                switch (stratum.kind()) {
+                    case TRACE -> hasEntries ? traces / 4 : traces;
+                    case ERROR -> errors;
+                    case ENTRY ->
+                            !hasEntries
+                                    ? entries
+                                    : service.equals(
+                                                    Optional.of(Services.nameIn(stratum.service())))
+                                            ? traces / 4
+                                            : 0;
+                    case REQUEST, DOUBTFUL, INNER, ORPHAN, UNANSWERED -> 0;
+                };
+    }
+
+    /** About so many traces that have any of some operations, as far as these are entries. */
+    ToIntFunction<Stratum> sizesOf(Collection<Operation> operations, int traces) {
+        Set<Stratum> strata =
+                Maps.filterKeys(
+                                census.of(Kind.ENTRY),
+                                stratum -> operations.stream().anyMatch(one -> one.isOf(stratum)))
+                        .keySet();
+        double all =
+                strata.stream().mapToLong(stratum -> census.tallies().get(stratum).count()).sum();
+        Map<Stratum, Integer> sizes =
+                Maps.toMap(
+                        strata,
+                        stratum ->
+                                (int)
+                                        Math.ceil(
+                                                traces
+                                                        * (double)
+                                                                census.tallies()
+                                                                        .get(stratum)
+                                                                        .count()
+                                                        / all));
+        // A top span whose parent is missing may be no entry.
+        return stratum ->
+                sizes.isEmpty() && stratum.equals(Stratum.TRACES)
+                        ? traces
+                        : sizes.getOrDefault(stratum, 0);
+    }
+
+    /** Whether some traces have a sampling threshold. */
+    public boolean isWeighted() {
+        return census.tallies().keySet().stream().anyMatch(one -> one.adjustedCount() > 1);
+    }
+
+    /**
+     * Draws up to so many members of each stratum, and runs a search on them. The sample is smaller
+     * if there are very many strata, or if its traces do not fit in memory.
+     */
+    public Sample draw(ToIntFunction<Stratum> sizes, Sample.Request request)
+            throws InterruptedException {
+        return new Drawing(this, request).draw(sizes);
+    }
+
+    /** Those of some traces, from any sample, that the selection has. */
+    Set<TraceId> among(List<WeightedTrace> traces, Copies copies) throws InterruptedException {
+        List<Member> members =
+                traces.stream()
+                        .map(
+                                one ->
+                                        new Member(
+                                                one.trace().traceId(),
+                                                0,
+                                                Figures.unixMillis(one.trace().startNanos()) / 1000,
+                                                1))
+                        .toList();
+        return members.isEmpty()
+                ? Set.of()
+                : source
+                        .search(
+                                new TraceSource.Search(
+                                        selection.withHints("order=\"random\""), members.size(), 1),
+                                members,
+                                copies)
+                        .stream()
+                        .map(TraceMatch::traceId)
+                        .collect(Collectors.toSet());
+    }
+
+    /** What could not be read so far, and what the census could not tell apart. */
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>(source.unreadable());
+        if (census.of(Kind.ERROR).keySet().stream()
+                .anyMatch(one -> one.operation().equals(Stratum.OTHER_OPERATIONS))) {
+            warnings.add(
+                    "There are thousands of different errors, so rare ones may be missing. Choose a"
+                            + " shorter time to see all.");
+        }
+        if (isWeighted()) {
+            warnings.add(
+                    "These traces were sampled before they were stored. Counts and shares are"
+                            + " estimates for all requests, weighted by the threshold in the trace"
+                            + " state.");
+        }
+        return warnings;
+    }
+
+    /** Where the members are read: a scan has chosen them without regard to the stored copies. */
+    Copies copies() {
+        return isScanned ? Copies.FIRST : Copies.ONLY;
+    }
+}

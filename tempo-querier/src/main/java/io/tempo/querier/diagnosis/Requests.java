@@ -1,0 +1,160 @@
+package io.tempo.querier.diagnosis;
+
+import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Table;
+import com.google.common.collect.TreeBasedTable;
+
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.census.Cells;
+import io.tempo.core.census.CensusPlan;
+import io.tempo.core.census.Member;
+import io.tempo.core.census.Stratum;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.Tally;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.tempopb.TraceRequest;
+
+import java.util.List;
+import java.util.Map;
+
+/** Counts the requests of a selection by their start and duration. Not thread-safe. */
+public final class Requests {
+
+    private static final int DOUBTFUL_MEMBERS = 10;
+
+    private final Population population;
+    private final Table<Integer, Integer, double[]> cells = TreeBasedTable.create();
+    private Count total = Count.NONE;
+
+    private Requests(Population population) {
+        this.population = population;
+    }
+
+    /** Counts in steps of a length. */
+    public static RequestReport count(TraceSource source, Selection selection, long stepSeconds)
+            throws InterruptedException {
+        Population population =
+                Population.of(
+                        source, selection, stepSeconds, Kind.REQUEST, Kind.DOUBTFUL, Kind.ERROR);
+        Requests requests = new Requests(population);
+        if (population.isCounted()) {
+            population
+                    .census()
+                    .of(Kind.REQUEST)
+                    .forEach((stratum, tally) -> requests.add(stratum, tally, 1, true));
+            requests.addDoubtful();
+        } else {
+            population.matches().traces().forEach(requests::add);
+        }
+        return requests.report(new Occurrences(population));
+    }
+
+    private void addDoubtful() throws InterruptedException {
+        if (population.isScanned()) {
+            Maps.filterKeys(population.census().of(Kind.DOUBTFUL), stratum -> !hasRoot(stratum))
+                    .forEach((stratum, tally) -> add(stratum, tally, 1, true));
+            return;
+        }
+        Sample sample =
+                population.draw(
+                        stratum -> stratum.kind() == Kind.DOUBTFUL ? DOUBTFUL_MEMBERS : 0,
+                        Sample.Request.of(population.selection(), DetailsHint.ERRORS));
+
+        for (Sample.Drawn drawn : sample.strata()) {
+            List<TraceMatch> judged =
+                    sample.settled(drawn).stream()
+                            .map(Member::trace)
+                            .map(sample.found()::get)
+                            .toList();
+            long tops =
+                    judged.stream().filter(trace -> isRequestOf(drawn.stratum(), trace)).count();
+            if (tops > 0) {
+                add(
+                        drawn.stratum(),
+                        drawn.tally(),
+                        (double) tops / judged.size(),
+                        tops == judged.size() || drawn.isComplete());
+            }
+        }
+    }
+
+    private static boolean hasRoot(Stratum doubtful) {
+        return doubtful.variant() == 1;
+    }
+
+    private static boolean isRequestOf(Stratum doubtful, TraceMatch trace) {
+        TraceRequest request = trace.details().request();
+        return !request.getBackground()
+                && request.getName().isEmpty() == hasRoot(doubtful)
+                && trace.topService().equals(doubtful.service());
+    }
+
+    private void add(Stratum stratum, Tally tally, double share, boolean isExact) {
+        double weight = share * stratum.adjustedCount();
+        tally.cells()
+                .forEach(
+                        (step, bin, count) ->
+                                add(step, bin, stratum.outcome(), weight * (double) count));
+        total =
+                total.plus(
+                        Count.of(
+                                weight * (double) tally.count(),
+                                isExact && stratum.adjustedCount() == 1));
+    }
+
+    private void add(WeightedTrace one) {
+        TraceRequest request = one.trace().details().request();
+        CensusPlan plan = population.census().plan();
+        long second = Figures.unixMillis(request.getStartTimeUnixNano()) / 1000;
+        if (!request.getBackground() && plan.covers(second)) {
+            add(
+                    plan.stepOf(second),
+                    Cells.binOf(request.getDurationNanos()),
+                    one.outcome(),
+                    one.weight());
+            total = total.plus(Count.of(one.weight(), one.weight() == 1));
+        }
+    }
+
+    private void add(long step, int bin, Outcome outcome, double requests) {
+        double[] cell = cells.row((int) step).computeIfAbsent(bin, _ -> new double[2]);
+        cell[0] += requests;
+        cell[1] += outcome == Outcome.FAILED ? requests : 0;
+    }
+
+    private RequestReport report(Occurrences errors) {
+        Count failed = errors.count(Outcome.FAILED);
+        Count withErrors = errors.count(one -> one.outcome() != Outcome.BACKGROUND);
+        Map<String, Count> figures =
+                ImmutableMap.of(
+                        "requests",
+                        total,
+                        "failedRequests",
+                        failed,
+                        "requestsWithErrors",
+                        withErrors,
+                        "cells",
+                        total);
+        CensusPlan plan = population.census().plan();
+        return new RequestReport(
+                total.rounded(),
+                failed.rounded(),
+                withErrors.rounded(),
+                List.copyOf(Maps.filterValues(figures, Count::isEstimate).keySet()),
+                1000 * plan.startSecond(),
+                1000 * plan.stepSeconds(),
+                cells.cellSet().stream()
+                        .map(
+                                cell ->
+                                        new RequestReport.Cell(
+                                                cell.getRowKey(),
+                                                cell.getColumnKey(),
+                                                Math.round(cell.getValue()[0]),
+                                                Math.round(cell.getValue()[1])))
+                        .filter(cell -> cell.requests() > 0)
+                        .toList(),
+                population.warnings());
+    }
+}

@@ -1,0 +1,226 @@
+package io.tempo.querier.frontend;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.census.Census;
+import io.tempo.core.census.Member;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.TopTraces;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.split.Place;
+import io.tempo.querier.job.CensusTask;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PlaceShare;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SampleRange;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The queries behind one answer of the diagnosis or the map. They share one view of the data, one
+ * place in the queue and one time limit. Calls block, and fail as those of {@link QueryFrontend}
+ * do. For one thread.
+ */
+public final class PageQueries {
+
+    private static final long SECOND = 1_000_000_000;
+
+    /** About what a span takes in a block. */
+    private static final long SPAN_BYTES = 80;
+
+    private final QuerySession session;
+    private final TraceLookup lookup;
+    private List<PlaceShare> places;
+
+    /** Makes an answer. It is called again if a block is deleted meanwhile. */
+    @FunctionalInterface
+    public interface Page<T> {
+        T answer(PageQueries queries) throws InterruptedException;
+    }
+
+    PageQueries(QuerySession session, TraceLookup lookup) {
+        this.session = session;
+        this.lookup = lookup;
+    }
+
+    /**
+     * The bytes of the blocks, and of this process' spans in memory, within some unix nanoseconds.
+     */
+    public long storedBytes(Bounds times) throws InterruptedException {
+        return within(times).stream()
+                .mapToLong(
+                        share ->
+                                share.place() instanceof Scope.Live live
+                                        ? SPAN_BYTES * live.part().spanCount()
+                                        : share.place().block().map(BlockMeta::size).orElse(0L))
+                .sum();
+    }
+
+    private List<PlaceShare> within(Bounds times) throws InterruptedException {
+        return places().stream()
+                .filter(one -> one.times().min() <= times.max() && one.times().max() >= times.min())
+                .toList();
+    }
+
+    private List<PlaceShare> places() throws InterruptedException {
+        if (places == null) {
+            places = SplitPlanner.listPlaces(session, 0);
+        }
+        return places;
+    }
+
+    /** Takes a census. */
+    public Census census(CensusTask task) throws InterruptedException {
+        Census all = new Census(task.plan());
+        session.run(
+                task.needsWholeTraces() ? scansAndJoins(task) : oneJobForEachPlace(task),
+                new Merger() {
+                    @Override
+                    public void merge(PlannedJob job, JobResult result) {
+                        all.add(task.answerOf(result).census());
+                    }
+
+                    @Override
+                    public long memoryBytes() {
+                        return all.memoryBytes();
+                    }
+                },
+                session.config().metrics().concurrentJobs(),
+                _ -> {});
+        return all;
+    }
+
+    private List<PlannedJob> scansAndJoins(CensusTask task) throws InterruptedException {
+        List<PlannedJob> scans =
+                session.newestFirst(
+                        task, session.select(task), session.config().metrics().targetBytesPerJob());
+        SplitTraces split = new SplitTraces(session, task);
+        split.findAll();
+        return Stream.concat(
+                        split.joins(SampleRange.ALL).stream(),
+                        scans.stream().flatMap(split::without))
+                .toList();
+    }
+
+    /** An index has one census for all row groups of its block. */
+    private List<PlannedJob> oneJobForEachPlace(CensusTask task) throws InterruptedException {
+        return within(new Bounds(task.startNanos(), task.endNanos())).stream()
+                .map(
+                        share ->
+                                new PlannedJob(
+                                        new Job(share.tenant(), task, share.place()),
+                                        share.place() instanceof Scope.Partitions some
+                                                ? some.name()
+                                                : share.key().toString(),
+                                        0,
+                                        share.times().min(),
+                                        share.times().max(),
+                                        0))
+                .sorted(PlannedJob.NEWEST_FIRST)
+                .toList();
+    }
+
+    /** Those of some traces that a search finds, each joined from its parts. */
+    public List<TraceMatch> search(
+            SearchTask task, Collection<Member> traces, TraceSubset.Copies copies)
+            throws InterruptedException {
+        TopTraces top =
+                new TopTraces(task.order(), task.limits().traces(), () -> 0, Long.MAX_VALUE);
+        session.run(
+                joins(task, traces, copies),
+                new SearchMerger(task, top, session.sources()),
+                session.config().search().concurrentJobs(),
+                _ -> {});
+        return top.results();
+    }
+
+    /** The series of some traces, each joined from its parts. */
+    public MetricsAnswer metrics(
+            SeriesTask task, Collection<Member> traces, TraceSubset.Copies copies)
+            throws InterruptedException {
+        return new SeriesMerger(session, task, 0).answer(joins(task, traces, copies));
+    }
+
+    /** Nothing says where the other parts of a trace are, so all places near it are asked. */
+    private List<PlannedJob> joins(
+            Task.OfTables<?> task, Collection<Member> traces, TraceSubset.Copies copies)
+            throws InterruptedException {
+        List<PlannedJob> jobs = new ArrayList<>();
+        for (Sources sources : session.sources()) {
+            List<PlaceShare> shares =
+                    places().stream()
+                            .filter(place -> place.tenant().equals(sources.tenant()))
+                            .map(
+                                    place ->
+                                            place.with(
+                                                    TraceIds.of(
+                                                            traces.stream()
+                                                                    .filter(
+                                                                            one ->
+                                                                                    Place.areNear(
+                                                                                            place
+                                                                                                    .times(),
+                                                                                            new Bounds(
+                                                                                                    one
+                                                                                                                    .second()
+                                                                                                            * SECOND,
+                                                                                                    one
+                                                                                                                    .second()
+                                                                                                            * SECOND)))
+                                                                    .map(Member::trace)
+                                                                    .toList())))
+                            .toList();
+            JoinPlanner.plan(task, shares)
+                    .forEach(job -> jobs.add(job.with(TraceSubset.ALL.from(copies))));
+        }
+        return jobs;
+    }
+
+    /**
+     * The series of a metrics query.
+     *
+     * @param joins false lets each part of a split trace count as a trace
+     */
+    public MetricsAnswer metrics(SeriesTask task, boolean joins) throws InterruptedException {
+        return new SeriesMerger(session, task, 0)
+                .answer(joins && task.needsWholeTraces(), PartialAnswers.unwanted());
+    }
+
+    /** The traces that match, in the order of the search. */
+    public List<TraceMatch> search(SearchTask task) throws InterruptedException {
+        return new SearchRun(session, lookup, task, SearchPage.FIRST, PartialAnswers.unwanted())
+                .run(false)
+                .traces();
+    }
+
+    /** A trace; of one that exceeds the limit of the query, the oldest spans. */
+    public TracesData trace(TraceQuery query) throws InterruptedException {
+        return lookup.find(session, query, SpanFilter.ALL).trace();
+    }
+
+    /** The most memory that the answer of one query may take. */
+    public long maxAnswerBytes() {
+        return session.maxBytes();
+    }
+
+    /** The encoded size of the largest trace that one answer can hold. */
+    public long maxWholeTraceBytes() {
+        return TraceLookup.maxWholeBytes(maxAnswerBytes());
+    }
+
+    /** What the queries so far could not read. */
+    public List<String> unreadable() {
+        return session.work().unreadable();
+    }
+}

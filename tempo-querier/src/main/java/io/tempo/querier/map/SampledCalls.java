@@ -1,0 +1,227 @@
+package io.tempo.querier.map;
+
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.census.Member;
+import io.tempo.core.census.Stratum;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.search.SpanMatch;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.querier.diagnosis.Count;
+import io.tempo.querier.diagnosis.Population;
+import io.tempo.querier.diagnosis.Sample;
+import io.tempo.querier.diagnosis.WeightedTrace;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+
+/** Says from a sample what the calls are that no block can count by itself. */
+final class SampledCalls {
+
+    private static final int MEMBERS = 8;
+
+    /** For a query whose calls are all estimated. */
+    private static final int TRACES = 2000;
+
+    private static final int TRACES_PER_ERROR = 40;
+    private static final int TRACES_PER_OPERATION = 4;
+
+    private static final String PARENT = "span:parentID";
+    private static final String OWN_OUTCOME = "span:outcome";
+    private static final String SELECT =
+            " | select(%s, %s, %s, kind)".formatted(CallGroup.FIELDS, PARENT, OWN_OUTCOME);
+
+    private final Sample sample;
+
+    private SampledCalls(Population population, ToIntFunction<Stratum> sizes)
+            throws InterruptedException {
+        sample =
+                population.draw(
+                        sizes,
+                        new Sample.Request(
+                                TraceSpans.where(population.selection(), "true", SELECT),
+                                Optional.of(DetailsHint.ERRORS),
+                                0,
+                                (trace, member) ->
+                                        spanOf(trace, member)
+                                                .filter(SampledCalls::isUnanswered)
+                                                .isPresent()));
+    }
+
+    /** The traces of a query that finds too many to read them all. */
+    static SampledCalls ofQuery(Population population) throws InterruptedException {
+        return new SampledCalls(
+                population, population.sizes(TRACES, TRACES_PER_ERROR, TRACES_PER_OPERATION));
+    }
+
+    /** The traces of calls that lack one of their ends in its block. */
+    static SampledCalls ofSplitCalls(Population population) throws InterruptedException {
+        return new SampledCalls(
+                population,
+                stratum ->
+                        stratum.kind() == Kind.ORPHAN || stratum.kind() == Kind.UNANSWERED
+                                ? MEMBERS
+                                : 0);
+    }
+
+    /** Passes on each span that starts in the time range, with the number that it stands for. */
+    void forEachSpan(BiConsumer<SpanMatch, Count> visitor) {
+        for (WeightedTrace one : sample.traces()) {
+            spans(one.trace())
+                    .filter(
+                            span ->
+                                    sample.plan()
+                                            .covers(
+                                                    TimeUnit.NANOSECONDS.toSeconds(
+                                                            span.startNanos())))
+                    .forEach(
+                            span ->
+                                    visitor.accept(
+                                            span, Count.of(one.weight(), one.weight() == 1)));
+        }
+    }
+
+    /**
+     * Corrects the counts of parts. The exact count of a group of unanswered calls is divided among
+     * those who answer its members. Calls of which the caller has no span are added.
+     */
+    List<CallGroup> correct(List<CallGroup> counted) {
+        Map<List<Object>, Sample.Drawn> unanswered = new HashMap<>();
+        for (Sample.Drawn drawn : sample.of(Kind.UNANSWERED)) {
+            Stratum stratum = drawn.stratum();
+            unanswered.put(List.of(stratum.service(), stratum.operation(), wordOf(stratum)), drawn);
+        }
+        List<CallGroup> groups = new ArrayList<>();
+        for (CallGroup group : counted) {
+            Sample.Drawn drawn =
+                    unanswered.get(
+                            List.of(group.caller(), group.target().text(), group.outcome().word()));
+            groups.addAll(drawn == null ? List.of(group) : divided(group, drawn));
+        }
+        sample.of(Kind.ORPHAN).forEach(drawn -> groups.addAll(uncounted(drawn)));
+        return groups;
+    }
+
+    private static String wordOf(Stratum stratum) {
+        return stratum.outcome() == Outcome.NO_ERRORS
+                ? SpanOutcome.OK.word()
+                : stratum.outcome().word();
+    }
+
+    private List<CallGroup> divided(CallGroup group, Sample.Drawn drawn) {
+        List<CallGroup> shares = new ArrayList<>();
+        for (Member member : sample.settled(drawn)) {
+            TraceMatch trace = sample.found().get(member.trace());
+            String id = HexFormat.of().toHexDigits(member.spanId());
+            // The outcome is the caller's: that was counted.
+            shares.add(
+                    spans(trace)
+                            .filter(span -> text(span, PARENT).equals(id))
+                            .flatMap(span -> CallGroup.of(span, Count.NONE).stream())
+                            .filter(CallGroup::isAnswered)
+                            .findFirst()
+                            .map(
+                                    answer ->
+                                            new CallGroup(
+                                                    answer.caller(),
+                                                    answer.callee(),
+                                                    answer.target(),
+                                                    group.outcome(),
+                                                    Count.NONE,
+                                                    List.of(),
+                                                    List.of()))
+                            .orElse(group));
+        }
+        if (shares.isEmpty()) {
+            return List.of(group);
+        }
+        // The rest goes to the same service, which is then taken to be down for these.
+        boolean isExact =
+                drawn.isComplete()
+                        || shares.stream()
+                                        .map(CallGroup::callee)
+                                        .filter(callee -> !callee.isEmpty())
+                                        .distinct()
+                                        .count()
+                                <= 1;
+        Count each = Count.of(group.calls().value() / shares.size(), isExact);
+        return shares.stream().map(share -> share.with(each, group)).toList();
+    }
+
+    private List<CallGroup> uncounted(Sample.Drawn orphans) {
+        List<Member> members = sample.settled(orphans);
+        double perUnit =
+                (double) orphans.tally().count()
+                        * orphans.stratum().adjustedCount()
+                        / members.stream().mapToLong(Member::units).sum();
+        List<CallGroup> calls = new ArrayList<>();
+        for (Member member : members) {
+            TraceMatch trace = sample.found().get(member.trace());
+            spanOf(trace, member)
+                    .filter(span -> !isCountedAtCaller(trace, span))
+                    .ifPresent(
+                            span ->
+                                    calls.addAll(
+                                            CallGroup.of(
+                                                    span,
+                                                    Count.of(perUnit * member.units(), true))));
+        }
+        calls.removeIf(call -> !call.isAnswered());
+        boolean isExact =
+                orphans.isComplete()
+                        || (calls.size() == members.size()
+                                && calls.stream().map(CallGroup::caller).distinct().count() == 1);
+        return calls.stream()
+                .map(call -> call.with(Count.of(call.calls().value(), isExact), call))
+                .toList();
+    }
+
+    /** A call is counted without its answer if it names its target, or has an error. */
+    private static boolean isCountedAtCaller(TraceMatch trace, SpanMatch answer) {
+        String parent = text(answer, PARENT);
+        boolean namesTarget =
+                CallGroup.of(answer, Count.NONE).stream()
+                        .anyMatch(
+                                call ->
+                                        call.isAnswered()
+                                                && !(call.target().name()
+                                                                + call.target().rpcService())
+                                                        .isEmpty());
+        return namesTarget
+                || spans(trace)
+                        .anyMatch(
+                                span ->
+                                        HexFormat.of().toHexDigits(span.spanId()).equals(parent)
+                                                && Set.of("client", "producer")
+                                                        .contains(text(span, "kind"))
+                                                && !text(span, OWN_OUTCOME)
+                                                        .equals(SpanOutcome.OK.word()));
+    }
+
+    private static boolean isUnanswered(SpanMatch span) {
+        return CallGroup.of(span, Count.NONE).stream().anyMatch(call -> !call.isAnswered());
+    }
+
+    private static Optional<SpanMatch> spanOf(TraceMatch trace, Member member) {
+        return spans(trace).filter(span -> span.spanId() == member.spanId()).findFirst();
+    }
+
+    private static Stream<SpanMatch> spans(TraceMatch trace) {
+        return trace.spanSets().stream().flatMap(set -> set.spans().stream());
+    }
+
+    static String text(SpanMatch span, String field) {
+        return KeyValues.text(span.attributes(), field);
+    }
+}

@@ -1,0 +1,182 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.SpanSource.Call.client;
+import static io.tempo.querier.diagnosis.SpanSource.Call.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.otlp.KeyValues;
+import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.map.MapBuilder;
+import io.tempo.querier.map.ServiceMap;
+
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The pages from the stored counts and samples of blocks among which most traces are split. Each
+ * service sends its spans with a delay of its own, up to several blocks.
+ */
+class StoredCensusProperties {
+
+    private static final long BEFORE = 1000;
+    private static final long NOW = 1100;
+    private static final Selection RANGE = Selection.of("", NOW - 1, NOW + 99);
+    private static final int USUAL = 3000;
+    private static final int FREQUENT = 400;
+
+    @Property(tries = 2, shrinking = ShrinkingMode.OFF)
+    void countsAreExactAndNothingIsInventedOrLost(@ForAll long seed) throws Exception {
+        Random random = new Random(seed);
+        int outage = 40 + random.nextInt(100);
+        SpanSource source = new SpanSource();
+        for (long second : new long[] {BEFORE, NOW}) {
+            source.add(second, USUAL, order("", "", ""))
+                    .add(second, FREQUENT, order("sold out", "", ""))
+                    .add(
+                            second,
+                            200,
+                            server("rootless", 1)
+                                    .with(
+                                            span ->
+                                                    span.setParentSpanId(
+                                                            ByteString.copyFromUtf8("not sent"))));
+        }
+        source.add(NOW, outage, order("", "no model", ""))
+                .add(NOW + 7, 1, order("books differ", "", ""))
+                .add(NOW + 9, 1, order("", "", "no such address"));
+        Map<String, Integer> delays = new HashMap<>(Map.of("mailer", 25));
+        source.inBlocks(
+                one -> {
+                    String service =
+                            KeyValues.text(one.getResource().getAttributesList(), "service.name");
+                    long end =
+                            TimeUnit.NANOSECONDS.toSeconds(
+                                    one.getScopeSpans(0).getSpans(0).getEndTimeUnixNano());
+                    return (end
+                                    + delays.computeIfAbsent(
+                                            service, _ -> random.nextInt(3) * random.nextInt(12)))
+                            / 20;
+                });
+        long orders = 2L + USUAL + FREQUENT + outage;
+        long failed = 2L + FREQUENT + outage;
+
+        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, RANGE, 10));
+        assertThat(errors.groups())
+                .extracting(
+                        ErrorReport.Group::message,
+                        ErrorReport.Group::failed,
+                        ErrorReport.Group::estimated)
+                .containsExactlyInAnyOrder(
+                        tuple("sold out", (long) FREQUENT, false),
+                                tuple("no model", (long) outage, false),
+                        tuple("books differ", 1L, false), tuple("no such address", 1L, false));
+        assertThat(errors.groups().getFirst().trend()).isEqualTo("new");
+        assertThat(errors.failedRequests()).isEqualTo(failed);
+        assertThat(errors.sample().sampled()).isTrue();
+
+        RequestReport requests = source.ask(traces -> Requests.count(traces, RANGE, 10));
+        assertThat(requests.requests()).isEqualTo(orders + 200);
+        assertThat(requests.failedRequests()).isEqualTo(failed);
+        assertThat(requests.estimated()).isEmpty();
+        assertThat(requests.cells().stream().mapToLong(RequestReport.Cell::requests).sum())
+                .isEqualTo(orders + 200);
+
+        assertThat(map(source, RANGE).edges())
+                .extracting(
+                        ServiceMap.Edge::from,
+                        ServiceMap.Edge::to,
+                        ServiceMap.Edge::calls,
+                        ServiceMap.Edge::failed,
+                        ServiceMap.Edge::unanswered)
+                .containsExactlyInAnyOrder(
+                        tuple("service:web", "service:stock", orders, FREQUENT + 1L, 0L),
+                        tuple("service:web", "service:fraud", orders, (long) outage, 0L),
+                        tuple("service:web", "service:mailer", orders, 1L, 0L));
+
+        ChangeReport changes =
+                source.ask(
+                        traces ->
+                                Changes.between(
+                                        traces,
+                                        RANGE,
+                                        Selection.of("", BEFORE - 1, BEFORE + 98),
+                                        true));
+        assertThat(changes.findings())
+                .singleElement()
+                .satisfies(
+                        finding -> {
+                            assertThat(finding.service()).isEqualTo("fraud");
+                            assertThat(finding.after())
+                                    .isCloseTo(
+                                            (double) outage / (double) orders, withinPercentage(2));
+                        });
+
+        Selection ofMailer =
+                Selection.of(
+                        "{ resource.service.name = \"mailer\" }",
+                        RANGE.startSeconds(),
+                        RANGE.endSeconds());
+        RequestReport estimate = source.ask(traces -> Requests.count(traces, ofMailer, 10));
+        assertThat(estimate.estimated()).contains("requests");
+        assertThat(estimate.requests()).isCloseTo(orders, withinPercentage(25));
+
+        Selection rare =
+                Selection.of(
+                        "{ statusMessage = \"books differ\" }",
+                        RANGE.startSeconds(),
+                        RANGE.endSeconds());
+        assertThat(source.ask(traces -> Requests.count(traces, rare, 10)).requests()).isOne();
+        assertThat(map(source, rare).edges())
+                .extracting(ServiceMap.Edge::calls)
+                .containsExactly(1L, 1L, 1L);
+    }
+
+    private static ServiceMap map(SpanSource source, Selection selection) throws Exception {
+        return source.ask(
+                traces -> {
+                    MapBuilder map = new MapBuilder(traces, selection);
+                    map.addCalls(traces.now());
+                    return map.build();
+                });
+    }
+
+    /**
+     * The call of stock names its address and that of fraud does not; the mail goes through a
+     * queue.
+     */
+    private static Call order(String stock, String fraud, String mailer) {
+        Call consumer =
+                new Call(
+                        "mailer",
+                        "send",
+                        Span.SpanKind.SPAN_KIND_CONSUMER,
+                        1,
+                        mailer,
+                        List.of(),
+                        _ -> {});
+        return server(
+                        "web",
+                        1,
+                        client("web", 1, server("stock", 1).failing(stock))
+                                .with("server.address", "stock")
+                                .failing(stock.isEmpty() ? "" : "500"),
+                        client("web", 1, server("fraud", 1).failing(fraud))
+                                .named("POST")
+                                .failing(fraud.isEmpty() ? "" : "500"),
+                        consumer)
+                .failing(stock.isEmpty() && fraud.isEmpty() ? "" : "500");
+    }
+}
