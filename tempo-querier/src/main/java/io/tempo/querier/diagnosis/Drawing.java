@@ -19,6 +19,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
@@ -79,7 +81,7 @@ final class Drawing {
                             int size = Math.ceilDiv(sizes.applyAsInt(stratum), shrink);
                             if (size > 0 && !tally.members().isEmpty()) {
                                 wanted.add(
-                                        new Sample.Drawn(stratum, tally, tally.members())
+                                        new Sample.Drawn(stratum, tally, tally.members(), 1)
                                                 .first(size));
                             }
                         });
@@ -172,7 +174,10 @@ final class Drawing {
                             ? doubtful.get(one).size() == one.members().size()
                             : isChecked.get(true).stream()
                                     .anyMatch(member -> isDoubtful(one, member));
-            completed.add(areAsTheyLook ? one : one.without(isChecked.get(false)));
+            completed.add(
+                    areAsTheyLook
+                            ? one
+                            : one.where(Predicate.not(Set.copyOf(isChecked.get(false))::contains)));
         }
         return completed;
     }

@@ -5,7 +5,6 @@ import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
 import io.tempo.core.cause.Outcome;
 
-import java.util.DoubleSummaryStatistics;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
@@ -125,7 +124,7 @@ final class ErrorChange {
         long events = visits(nodes, more ? CURRENT : BASELINE).filter(Visit::isOrigin).count();
         return RankTest.hasEnoughEvents((double) events, (int) visits(nodes, CURRENT).count())
                 && (test.confirms(more ? 1 : -1, nodes.tests())
-                        || (more && test.suggests(1) && outgrowsTraffic(nodes, traffic)));
+                        || (more && outgrowsTraffic(nodes, traffic)));
     }
 
     /**
@@ -135,20 +134,21 @@ final class ErrorChange {
     private static boolean outgrowsTraffic(
             OperationNodes nodes, ToDoubleFunction<Operation> traffic) {
         double exposure = traffic.applyAsDouble(nodes.first().operation());
-        DoubleSummaryStatistics current = errorWeights(nodes, CURRENT);
-        DoubleSummaryStatistics baseline = errorWeights(nodes, BASELINE);
-        // Only the drawn traces are evidence, not those that they stand for.
-        double weight = Math.max(current.getAverage(), baseline.getAverage());
         return exposure > 0
-                && RankTest.growth(current.getSum() / weight, baseline.getSum() / weight, exposure)
+                && RankTest.growth(
+                                storedErrors(nodes, CURRENT),
+                                storedErrors(nodes, BASELINE),
+                                exposure)
                         >= RankTest.significant(nodes.tests());
     }
 
-    private static DoubleSummaryStatistics errorWeights(OperationNodes nodes, CallNode.Side side) {
+    /** The weights of the errors add up to their counts. */
+    private static double storedErrors(OperationNodes nodes, CallNode.Side side) {
         return visits(nodes, side)
                 .filter(Visit::isOrigin)
-                .mapToDouble(Visit::weight)
-                .summaryStatistics();
+                .mapToDouble(
+                        visit -> visit.weight() / visit.request().trace().details().adjustedCount())
+                .sum();
     }
 
     private static Stream<Visit> visits(OperationNodes nodes, CallNode.Side side) {

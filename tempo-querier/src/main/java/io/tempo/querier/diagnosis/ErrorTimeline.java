@@ -58,7 +58,7 @@ final class ErrorTimeline {
             double[] shares = shares(one);
             for (int step = 0; step < counts.length; step++) {
                 counts[step] += shares[step] * one.weight();
-                stored[step] += shares[step] * one.drawn().weight();
+                stored[step] += shares[step] * one.weight() / one.trace().details().adjustedCount();
             }
         }
         return group.describe(

@@ -65,7 +65,7 @@ final class Occurrences {
             return Stream.empty();
         }
         WeightedTrace request =
-                new WeightedTrace(trace, drawn.weight() * trace.details().adjustedCount());
+                new WeightedTrace(trace, drawn.weight(member) * trace.details().adjustedCount());
         return trace.details().errors().stream()
                 .filter(
                         error ->

@@ -259,8 +259,8 @@ public final class Population {
                                         new Member(
                                                 one.trace().traceId(),
                                                 0,
-                                                Figures.unixMillis(one.trace().startNanos()) / 1000,
-                                                1))
+                                                Figures.unixMillis(one.trace().startNanos())
+                                                        / 1000))
                         .toList();
         return members.isEmpty()
                 ? Set.of()

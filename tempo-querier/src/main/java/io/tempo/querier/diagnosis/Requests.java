@@ -62,20 +62,23 @@ public final class Requests {
                         stratum -> stratum.kind() == Kind.DOUBTFUL ? DOUBTFUL_MEMBERS : 0,
                         Sample.Request.of(population.selection(), DetailsHint.ERRORS));
 
-        for (Sample.Drawn drawn : sample.strata()) {
-            List<TraceMatch> judged =
-                    sample.settled(drawn).stream()
-                            .map(Member::trace)
-                            .map(sample.found()::get)
+        for (Sample.Drawn all : sample.strata()) {
+            Sample.Drawn drawn = sample.settled(all);
+            List<Member> tops =
+                    drawn.members().stream()
+                            .filter(
+                                    member ->
+                                            isRequestOf(
+                                                    drawn.stratum(),
+                                                    sample.found().get(member.trace())))
                             .toList();
-            long tops =
-                    judged.stream().filter(trace -> isRequestOf(drawn.stratum(), trace)).count();
-            if (tops > 0) {
+            if (!tops.isEmpty()) {
                 add(
                         drawn.stratum(),
                         drawn.tally(),
-                        (double) tops / judged.size(),
-                        tops == judged.size() || drawn.isComplete());
+                        tops.stream().mapToDouble(drawn::weight).sum()
+                                / (double) drawn.tally().count(),
+                        tops.size() == drawn.members().size() || drawn.isComplete());
             }
         }
     }

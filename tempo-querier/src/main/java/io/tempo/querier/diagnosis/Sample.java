@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
@@ -49,43 +48,85 @@ public record Sample(
         }
     }
 
-    /** The members of a stratum that were drawn; at least one. */
-    public record Drawn(Stratum stratum, Tally tally, List<Member> members) {
+    /** The members of a stratum that were drawn; at least one. Immutable. */
+    public static final class Drawn {
+        private final Stratum stratum;
+        private final Tally tally;
+        private final List<Member> members;
 
-        /** How much of the count each unit of a member stands for; 1 if they are all there are. */
-        public double weight() {
-            return Math.max(
-                    1, (double) tally.count() / members.stream().mapToLong(Member::units).sum());
+        /** No member with a higher lot was drawn. */
+        private final double limit;
+
+        /** Members that were certain to be drawn stand only for themselves, if there are others. */
+        private final boolean hasOthers;
+
+        private final double scale;
+        private final boolean isComplete;
+
+        Drawn(Stratum stratum, Tally tally, List<Member> members, double limit) {
+            this.stratum = stratum;
+            this.tally = tally;
+            this.members = members;
+            this.limit = limit;
+            hasOthers = members.stream().anyMatch(member -> chance(member) < 1);
+            double left = (double) tally.count();
+            double estimate = 0;
+            for (Member member : members) {
+                left -= isCertain(member) ? member.units() : 0;
+                estimate += isCertain(member) ? 0 : member.units() / chance(member);
+            }
+            scale = left / estimate;
+            isComplete = members.stream().mapToLong(Member::units).sum() >= tally.count();
         }
 
+        public Stratum stratum() {
+            return stratum;
+        }
+
+        public Tally tally() {
+            return tally;
+        }
+
+        public List<Member> members() {
+            return members;
+        }
+
+        private double chance(Member member) {
+            return Math.min(limit, member.limit());
+        }
+
+        private boolean isCertain(Member member) {
+            return hasOthers && chance(member) == 1;
+        }
+
+        /** How much of the count each unit of a member stands for. Together they have all of it. */
+        public double weight(Member member) {
+            return isCertain(member) || isComplete ? 1 : scale / chance(member);
+        }
+
+        /** Whether the members are all that were counted. */
         public boolean isComplete() {
-            return weight() == 1;
+            return isComplete;
         }
 
         Drawn first(int count) {
-            return new Drawn(stratum, tally, members.subList(0, Math.min(count, members.size())));
+            return count >= members.size()
+                    ? this
+                    : new Drawn(
+                            stratum, tally, members.subList(0, count), members.get(count).lot());
         }
 
-        Drawn without(List<Member> some) {
-            return new Drawn(
-                    stratum,
-                    tally,
-                    members.stream().filter(Predicate.not(Set.copyOf(some)::contains)).toList());
+        Drawn where(Predicate<Member> wanted) {
+            return new Drawn(stratum, tally, members.stream().filter(wanted).toList(), limit);
         }
     }
 
     /** The members that were found; without those whose spans may still arrive, unless all may. */
-    public List<Member> settled(Drawn stratum) {
+    public Drawn settled(Drawn stratum) {
         Fragments fragments = new Fragments(now);
-        List<Member> all =
-                stratum.members.stream()
-                        .filter(member -> found.containsKey(member.trace()))
-                        .toList();
-        List<Member> settled =
-                all.stream()
-                        .filter(member -> !fragments.isRecent(found.get(member.trace())))
-                        .toList();
-        return settled.isEmpty() ? all : settled;
+        Drawn all = stratum.where(member -> found.containsKey(member.trace()));
+        Drawn settled = all.where(member -> !fragments.isRecent(found.get(member.trace())));
+        return settled.members.isEmpty() ? all : settled;
     }
 
     /** The drawn strata of a kind. */
@@ -100,10 +141,11 @@ public record Sample(
     public List<WeightedTrace> traces() {
         Map<TraceId, Double> weights = new HashMap<>();
         for (Drawn one : strata) {
-            double weight = one.weight();
+
             one.members.stream()
                     .filter(member -> plan.covers(member.second()))
-                    .forEach(member -> weights.merge(member.trace(), weight, Math::min));
+                    .forEach(
+                            member -> weights.merge(member.trace(), one.weight(member), Math::min));
         }
         return weights.keySet().stream()
                 .filter(found::containsKey)

@@ -25,7 +25,8 @@ record Sides(TraceSource source, Traffic now, Traffic before) {
      * The counted calls of an operation as a multiple of the baseline's; 0 if they are not known.
      */
     double growthOf(Operation operation) {
-        return before.spansOf(operation) == 0
+        // Where all traces were examined, their shares are tested directly.
+        return before.spansOf(operation) == 0 || !(now.size().sampled() || before.size().sampled())
                 ? 0
                 : now.spansOf(operation) / before.spansOf(operation);
     }

@@ -45,8 +45,8 @@ final class Traffic {
         this.uniformShare =
                 population.census().of(Kind.TRACE).values().stream()
                         .flatMap(tally -> tally.members().stream())
-                        .mapToDouble(Member::lot)
-                        .max()
+                        .mapToDouble(Member::limit)
+                        .min()
                         .orElse(0);
         this.traces = new Fragments(population.source().now()).settled(all);
     }

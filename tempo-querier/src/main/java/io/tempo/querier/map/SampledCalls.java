@@ -1,5 +1,7 @@
 package io.tempo.querier.map;
 
+import com.google.common.collect.Streams;
+
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.census.Member;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
@@ -107,9 +110,9 @@ final class SampledCalls {
             Sample.Drawn drawn =
                     unanswered.get(
                             List.of(group.caller(), group.target().text(), group.outcome().word()));
-            groups.addAll(drawn == null ? List.of(group) : divided(group, drawn));
+            groups.addAll(drawn == null ? List.of(group) : divided(group, sample.settled(drawn)));
         }
-        sample.of(Kind.ORPHAN).forEach(drawn -> groups.addAll(uncounted(drawn)));
+        sample.of(Kind.ORPHAN).forEach(drawn -> groups.addAll(uncounted(sample.settled(drawn))));
         return groups;
     }
 
@@ -121,7 +124,7 @@ final class SampledCalls {
 
     private List<CallGroup> divided(CallGroup group, Sample.Drawn drawn) {
         List<CallGroup> shares = new ArrayList<>();
-        for (Member member : sample.settled(drawn)) {
+        for (Member member : drawn.members()) {
             TraceMatch trace = sample.found().get(member.trace());
             String id = HexFormat.of().toHexDigits(member.spanId());
             // The outcome is the caller's: that was counted.
@@ -155,16 +158,20 @@ final class SampledCalls {
                                         .distinct()
                                         .count()
                                 <= 1;
-        Count each = Count.of(group.calls().value() / shares.size(), isExact);
-        return shares.stream().map(share -> share.with(each, group)).toList();
+        ToDoubleFunction<Member> calls = member -> drawn.weight(member) * member.units();
+        double scale = group.calls().value() / drawn.members().stream().mapToDouble(calls).sum();
+        return Streams.zip(
+                        shares.stream(),
+                        drawn.members().stream(),
+                        (share, member) ->
+                                share.with(
+                                        Count.of(scale * calls.applyAsDouble(member), isExact),
+                                        group))
+                .toList();
     }
 
     private List<CallGroup> uncounted(Sample.Drawn orphans) {
-        List<Member> members = sample.settled(orphans);
-        double perUnit =
-                (double) orphans.tally().count()
-                        * orphans.stratum().adjustedCount()
-                        / members.stream().mapToLong(Member::units).sum();
+        List<Member> members = orphans.members();
         List<CallGroup> calls = new ArrayList<>();
         for (Member member : members) {
             TraceMatch trace = sample.found().get(member.trace());
@@ -175,7 +182,12 @@ final class SampledCalls {
                                     calls.addAll(
                                             CallGroup.of(
                                                     span,
-                                                    Count.of(perUnit * member.units(), true))));
+                                                    Count.of(
+                                                            orphans.weight(member)
+                                                                    * member.units()
+                                                                    * orphans.stratum()
+                                                                            .adjustedCount(),
+                                                            true))));
         }
         calls.removeIf(call -> !call.isAnswered());
         boolean isExact =

@@ -360,7 +360,7 @@ public final class CensusTaker {
     private void add(Kind kind, Tally tally, long spanId, long second, int bin) {
         tally.add(plan, second, bin, 1);
         if (tally.takes(lot) && plan.membersOf(kind) > 0) {
-            tally.add(new Member(id, spanId, second, 1));
+            tally.add(new Member(id, spanId, second));
             census.trim(kind, tally);
         }
     }

@@ -11,8 +11,19 @@ import io.tempo.core.search.TraceOrder;
  * @param spanId of an error, an orphan or an unanswered call, the first such span; else 0
  * @param second when it counts, in unix time
  * @param units how much the trace adds to the count of the stratum
+ * @param limit the place that it comes from had all traces of the stratum whose {@link #lot} is
+ *     below this; at most 1
  */
-public record Member(TraceId trace, long spanId, long second, int units) {
+public record Member(TraceId trace, long spanId, long second, int units, double limit) {
+
+    /** A trace from a place that has all. */
+    public Member(TraceId trace, long spanId, long second) {
+        this(trace, spanId, second, 1, 1);
+    }
+
+    Member within(double lower) {
+        return lower < limit ? new Member(trace, spanId, second, units, lower) : this;
+    }
 
     /** A number from 0 to 1 that follows from the id, so all parts of a trace have the same. */
     public double lot() {
@@ -20,6 +31,11 @@ public record Member(TraceId trace, long spanId, long second, int units) {
     }
 
     Member plus(Member other) {
-        return new Member(trace, spanId, second, IntMath.saturatedAdd(units, other.units));
+        return new Member(
+                trace,
+                spanId,
+                second,
+                IntMath.saturatedAdd(units, other.units),
+                Math.max(limit, other.limit));
     }
 }

@@ -1,21 +1,19 @@
 package io.tempo.core.census;
 
-import com.google.common.collect.Iterables;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 
 import io.tempo.core.model.TraceId;
 
 import java.io.IOException;
-import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The counts and the members of one stratum. The members are all of its traces whose lot is below a
- * limit: a uniform sample that stays one when tallies are added (Cohen and Kaplan, "Summarizing
- * data using bottom-k sketches", 2007). Not thread-safe.
+ * The counts and the members of one stratum. The members are its traces with the lowest lots, as
+ * far as their places had them: a sample with known probabilities, also when tallies are added
+ * (Cohen and Kaplan, "Summarizing data using bottom-k sketches", 2007). Not thread-safe.
  */
 public final class Tally {
 
@@ -58,14 +56,13 @@ public final class Tally {
     }
 
     /**
-     * The sample, by ascending lot. Where the limit leaves none, it is one other trace of the
-     * stratum, if need be from outside of the time range.
+     * The sample, by ascending lot. If no member is within the time range, it is a trace of the
+     * stratum from outside.
      */
     public List<Member> members() {
         return members.isEmpty()
                 ? Stream.ofNullable(standIn).toList()
-                : List.copyOf(
-                        members.headMap(Math.max(limit, Math.nextUp(members.firstKey()))).values());
+                : members.values().stream().map(member -> member.within(limit)).toList();
     }
 
     void add(CensusPlan plan, long second, int bin, long more) {
@@ -107,14 +104,11 @@ public final class Tally {
             firstSecond = first;
             lastSecond = Math.max(lastSecond, other.lastSecond);
         }
-        limit = Math.min(limit, other.limit);
-        for (Member member :
-                Iterables.concat(
-                        other.members.values(), Stream.ofNullable(other.standIn).toList())) {
-            if (plan.covers(member.second())) {
-                add(member);
-            } else if (standIn == null) {
+        for (Member member : other.members()) {
+            if (!plan.covers(member.second())) {
                 standIn = member;
+            } else if (takes(member.lot())) {
+                add(member);
             }
         }
     }
@@ -138,10 +132,10 @@ public final class Tally {
 
     void write(CodedOutputStream out) throws IOException {
         cells.write(out);
-        out.writeDoubleNoTag(limit);
+
         out.writeUInt64NoTag(firstSecond);
         out.writeUInt64NoTag(lastSecond);
-        Collection<Member> known = members.isEmpty() ? members() : members.values();
+        List<Member> known = members();
         out.writeUInt32NoTag(known.size());
         for (Member member : known) {
             out.writeFixed64NoTag(member.trace().high());
@@ -149,20 +143,25 @@ public final class Tally {
             out.writeUInt64NoTag(member.spanId());
             out.writeUInt64NoTag(member.second());
             out.writeUInt32NoTag(member.units());
+            out.writeDoubleNoTag(member.limit());
         }
     }
 
     static Tally read(CodedInputStream in, long steps) throws IOException {
         Tally tally = new Tally();
         tally.count = tally.cells.read(in, steps);
-        tally.limit = in.readDouble();
+
         tally.firstSecond = in.readUInt64();
         tally.lastSecond = in.readUInt64();
         for (int left = in.readUInt32(); left > 0; left--) {
             TraceId trace = new TraceId(in.readFixed64(), in.readFixed64());
             tally.add(
                     new Member(
-                            trace, in.readUInt64(), in.readUInt64(), Math.max(1, in.readUInt32())));
+                            trace,
+                            in.readUInt64(),
+                            in.readUInt64(),
+                            Math.max(1, in.readUInt32()),
+                            in.readDouble()));
         }
         return tally;
     }
