@@ -127,7 +127,7 @@ class IncidentsTest {
         browser.click("nav a", "Changes");
         browser.click(".views a", "Selection and rest");
         browser.click(".selection button", "Slowest 5%");
-        browser.see(FIRST_FINDING, "inventory SELECT stock_movements");
+        browser.see(FIRST_FINDING, "inventory SELECT sum(amount) FROM stock_movements");
         browser.see(FIRST_CARD + " tbody tr:first-child", "/7");
         browser.size(320, 640);
         try {

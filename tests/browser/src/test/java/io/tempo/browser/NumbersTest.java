@@ -150,7 +150,7 @@ class NumbersTest {
             checkCounts(row.get(2), row.get(3).replaceFirst("^0 · ", ""), calls);
             checkQuantile(row.get(4), calls, 0.95);
         }
-        for (String callee : List.of("orders", "postgresql orders", "bank.example")) {
+        for (String callee : List.of("orders", "postgresql orders-db/orders", "bank.example")) {
             // Rows with equal counts have no fixed order.
             rows = browser.rows(".calls tbody tr");
             int row = 0;

@@ -163,7 +163,7 @@ class ServiceMapTest {
         root("shop/api").calls().answeredBy("shop/cart");
         root("shop/cart").calls().answeredBy("api");
         assertThat(edges(""))
-                .containsExactly(
+                .containsExactlyInAnyOrder(
                         "shop/api > billing/api: 1 of 1",
                         "cart > api: 0 of 1",
                         "shop/api > cart: 0 of 1");

@@ -43,14 +43,11 @@ public final class Conventions {
                     "messaging.kafka.source.partition",
                     "messaging.kafka.partition");
 
-    /** What tells the messages of one batch apart if they have no id. */
-    public static final List<String> MESSAGE_MARK =
-            List.of(
-                    "messaging.rabbitmq.message.delivery_tag",
-                    "messaging.kafka.message.key",
-                    "messaging.kafka.message_key",
-                    "messaging.message.conversation_id",
-                    "messaging.conversation_id");
+    /** The keys that tell messages apart if they have no id; each broker has its own. */
+    public static final Pattern MESSAGE_MARK =
+            Pattern.compile(
+                    "(?i)(?!.*(client|consumer|destination|routing))"
+                        + ".*(messag|msg|job|task|event|record).*(id|offset|sequence(.?number)?|tag|key)");
 
     public static final List<String> RPC_SYSTEM = List.of("rpc.system.name", "rpc.system");
 

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 public final class Background {
 
     private static final Pattern CONNECTION =
-            Pattern.compile("(?i)([\\w-]+[. :])?(re)?connect(ion)?|dns[. ]\\w+|tls[. ]handshake");
+            Pattern.compile("(?i)(.*[. :_-])?(re)?connect(ion)?|dns[. ]\\w+|tls[. ]handshake");
 
     /** Resources of browsers and phones have one of these, or one of the languages. */
     private static final List<String> DEVICE_KEYS =

@@ -433,22 +433,18 @@ final class Propagation {
                 tree.isOutgoing(span) ? "" : messageOf(span));
     }
 
-    /**
-     * The consumers below a producer have its message, but those of a batch each have their own.
-     */
+    /** Consumers that name no message have that of their producer; in a batch, each has its own. */
     private String messageOf(int span) {
         String id = texts.messageId(span);
         int parent = tree.parent(span);
-        if (!id.isEmpty()
-                || !tree.is(span, SpanKind.CONSUMER)
-                || parent == NONE
-                || tree.is(parent, SpanKind.PRODUCER)) {
+        if (!id.isEmpty() || !tree.is(span, SpanKind.CONSUMER) || parent == NONE) {
             return id;
         }
         String mark = texts.messageMark(span);
         boolean isBatch =
                 tree.is(parent, SpanKind.CONSUMER)
-                        || (texts.service(parent).equals(texts.service(span))
+                        || (!tree.is(parent, SpanKind.PRODUCER)
+                                && texts.service(parent).equals(texts.service(span))
                                 && texts.ofSpan(parent, Conventions.MESSAGING_SYSTEM).isPresent());
         return mark.isEmpty() && isBatch ? "span " + span : mark;
     }

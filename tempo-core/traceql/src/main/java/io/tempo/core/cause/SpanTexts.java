@@ -26,6 +26,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -81,6 +82,7 @@ final class SpanTexts {
     private Dependencies dependencies;
     private boolean hasReadAhead;
     private List<String> reasonKeys;
+    private List<String> markKeys;
 
     /** Most spellings are not in a table, and asking it again for each span would be slow. */
     private final Map<List<String>, List<String>> presentKeys = new HashMap<>();
@@ -199,13 +201,24 @@ final class SpanTexts {
 
     /** What else tells a message from the others of its batch; "" if nothing does. */
     String messageMark(int span) {
-        int link = table.spanLinkStart()[span];
-        if (link == table.spanLinkStart()[span + 1]) {
-            return ofSpan(span, Conventions.MESSAGE_MARK).text();
+        if (markKeys == null) {
+            markKeys =
+                    table.attributeKeys(AttributeScope.SPAN).stream()
+                            .filter(Conventions.MESSAGE_MARK.asMatchPredicate())
+                            .sorted()
+                            .toList();
         }
-        StringColumn linked = table.strings(StringField.LINK_SPAN_ID);
-        return HexFormat.of().formatHex(linked.strings().get(linked.ids()[link]))
-                + ofSpan(span, Conventions.MESSAGE_MARK).text();
+        StringJoiner mark = new StringJoiner("/");
+        markKeys.stream()
+                .map(key -> first(AttributeScope.SPAN, span, List.of(key)))
+                .filter(Value::isPresent)
+                .forEach(value -> mark.add(value.text()));
+        int link = table.spanLinkStart()[span];
+        if (link < table.spanLinkStart()[span + 1]) {
+            StringColumn linked = table.strings(StringField.LINK_SPAN_ID);
+            mark.add(HexFormat.of().formatHex(linked.strings().get(linked.ids()[link])));
+        }
+        return mark.toString();
     }
 
     boolean isBackground(int trace) {

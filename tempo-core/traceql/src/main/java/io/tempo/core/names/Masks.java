@@ -36,7 +36,7 @@ public final class Masks {
     private static final Pattern HOST = Pattern.compile("(?://|\\.)[\\w-]++:$");
 
     private static final Pattern QUOTED_ARGUMENT =
-            Pattern.compile("(?<=[=(:] ?)(?:'[^']*+'|\"[^\"]*+\")");
+            Pattern.compile("(?<=[=(:,] ?)(?:'[^']*+'|\"[^\"]*+\")");
 
     /** Of the name of an operation. */
     private static final int MAX_LENGTH = 200;

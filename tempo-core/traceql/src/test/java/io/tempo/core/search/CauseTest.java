@@ -409,7 +409,13 @@ class CauseTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"messaging.message.id", "messaging.kafka.offset", "messaging.message_id", "other"})
+    @CsvSource({
+        "messaging.message.id",
+        "messaging.kafka.offset",
+        "messaging.message_id",
+        "messaging.nats.sequence",
+        "other"
+    })
     void onlyTheSameMessageIsARetry(String key) throws Exception {
         Span.Builder batch = span(1, 0, 0, 400).setKind(SpanKind.SPAN_KIND_CONSUMER);
         Span.Builder first = consuming(failed(2, 1, 10, 50, "no postcode"), key, "7");
