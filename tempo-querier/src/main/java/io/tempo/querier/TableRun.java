@@ -6,6 +6,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.index.excerpt.Excerpt;
 import io.tempo.core.index.flat.FlatScan;
+import io.tempo.core.index.sample.StoredSample;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.Purpose;
@@ -19,6 +20,7 @@ import io.tempo.core.split.Place;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SampleRange;
@@ -65,6 +67,9 @@ final class TableRun {
     private final Map<String, Integer> steps = new HashMap<>();
     private int tables;
 
+    /** The traces that the visitor leaves out. */
+    private TraceIds skipped;
+
     /** As {@link JobResult#starts}. */
     private Optional<Bounds> starts = Optional.empty();
 
@@ -76,7 +81,7 @@ final class TableRun {
         this.literal = LiteralSearch.of(task.partFilters());
         this.planner = new ScanPlanner(task, subset, job, partTests, stats);
         this.visitor = task.begin(job);
-        visitor.skip(subset.without());
+        skip(subset.without());
         this.job = job;
         this.scheduler = scheduler;
     }
@@ -108,20 +113,48 @@ final class TableRun {
         return visitor.isPast(endNanos);
     }
 
+    TraceSubset.Copies copies() {
+        return subset.copies();
+    }
+
     boolean usesIndex() {
         return task.usesIndex();
     }
 
     void visit(RecentPart part) {
-        if (isPast(part.endNanos())) {
+        if (isPast(part instanceof BlockPart block ? block.meta().startsByNanos() : part.endNanos())) {
             return;
         }
-        switch (part.readable()) {
+        RecentPart now = part.readable();
+        TraceIds before = skipped;
+        if (part instanceof LivePart live) {
+            live.evictedTraces().ifPresent(had -> skip(before.union(arrivedSince(live, had))));
+        }
+        switch (now) {
             case LivePart live ->
                     scanOrDivide(
                             _ -> sampled(live.table()), LIVE_SPAN_BYTES * live.spanCount(), false);
             case BlockPart block ->
                     visit(new Scope.LocalBlock(block, 0, block.rowGroupCount()));
+        }
+        skip(before);
+    }
+
+    private void skip(TraceIds traces) {
+        skipped = traces;
+        visitor.skip(traces);
+    }
+
+    /** Nobody has looked for the other parts of these traces, so they must not be judged. */
+    private TraceIds arrivedSince(LivePart evicted, TraceIds had) {
+        try {
+            job.begin(Purpose.SCAN, LIVE_SPAN_BYTES * evicted.spanCount());
+            return Place.of(evicted).ids(0).filter(id -> !had.contains(id));
+        } catch (IOException | UncheckedIOException e) {
+            unreadable.add(e);
+            return TraceIds.NONE;
+        } finally {
+            job.end();
         }
     }
 
@@ -129,6 +162,9 @@ final class TableRun {
         BlockIndexReader index = BlockIndexReader.ofLocal(local.part());
         Condition condition = task.condition();
         try {
+            if (addStoredCensus(index)) {
+                return;
+            }
             job.begin(Purpose.SCAN, LOCAL_INDEX_BYTES);
             BlockReader block = local.part().reader();
             for (int g = local.fromRowGroup(); g < local.toRowGroup(); g++) {
@@ -155,6 +191,25 @@ final class TableRun {
         int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
         for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
             visit(block, g, stored.stripes(), index);
+        }
+    }
+
+    /** Answers a census of parts from the index of a block, which its job has as a whole. */
+    boolean addStoredCensus(BlockIndexReader index) {
+        if (!(task instanceof CensusTask) || task.needsWholeTraces()) {
+            return false;
+        }
+        try {
+            job.begin(Purpose.FETCH, 0);
+            Optional<StoredSample> sample = index.sample(job);
+            sample.ifPresent(stored -> {
+                job.begin(Purpose.SCAN, stored.memoryBytes());
+                visitor.visit(stored.census());
+                steps.merge("answered from the stored census", 1, Integer::sum);
+            });
+            return sample.isPresent();
+        } finally {
+            job.end();
         }
     }
 
@@ -255,9 +310,9 @@ final class TableRun {
         List<TraceIds> byPart =
                 new PartsRun(job, unreadable).split(places, all.size(), Long.MAX_VALUE);
         TraceIds split = TraceIds.union(byPart).filter(id -> !subset.without().contains(id));
-        visitor.skip(subset.without().union(split));
+        skip(subset.without().union(split));
         wanted.forEach(this::visit);
-        visitor.skip(TraceIds.NONE);
+        skip(TraceIds.NONE);
         TraceIds drawn = split.filter(subset.sample()::contains);
         join(
                 TraceBatches.shares(

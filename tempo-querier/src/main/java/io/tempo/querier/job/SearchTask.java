@@ -1,6 +1,5 @@
 package io.tempo.querier.job;
 
-import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
@@ -34,6 +33,8 @@ import java.util.function.Supplier;
  * {@code order} of the query asks for. Immutable.
  */
 public final class SearchTask implements Task.OfTables<Answer.Traces> {
+
+    private static final Predicate<TraceId> ANY_TRACE = _ -> true;
 
     private final Question question;
     private final Limits limits;
@@ -86,7 +87,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @throws io.tempo.core.traceql.TraceQlException if the query is none that finds spans
      */
     public SearchTask(Question question, Limits limits) {
-        this(question, limits, 0, id -> true, Optional.empty(), Set.of());
+        this(question, limits, 0, ANY_TRACE, Optional.empty(), Set.of());
     }
 
     private SearchTask(
@@ -109,13 +110,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.order = TraceOrder.of(query.hints());
                 this.usesIndex = query.hints().usesIndex();
                 this.canFail = query.body() instanceof Pipeline all && Conditions.canFail(all);
-                // Indexes know where no span has a threshold.
-                this.condition =
-                        () ->
-                                probesSampling()
-                                        ? Conditions.allOf(
-                                                List.of(Conditions.of(query), new Condition.HasThreshold()))
-                                        : Conditions.of(query);
+                this.condition = () -> Conditions.of(query);
                 this.needsWholeTraces = SpanRelations.needsWholeTraces(query);
                 this.partFilters = () -> SpanRelations.partFilters(query);
                 this.durations = SpanRelations.traceDurations(query);
@@ -207,12 +202,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
         return limits;
     }
 
-    /** Whether it only asks if traces have sampling thresholds. */
-    public boolean probesSampling() {
-        return question instanceof Question.TraceQlQuery(String text)
-                && DetailsHint.of(TraceQl.parseAndValidate(text))
-                        .equals(Optional.of(DetailsHint.SAMPLING));
-    }
+    
 
     public TraceOrder order() {
         return order;
@@ -221,6 +211,11 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     @Override
     public boolean usesIndex() {
         return usesIndex;
+    }
+
+    @Override
+    public boolean isCacheable() {
+        return usesIndex && since == 0 && wanted.equals(ANY_TRACE);
     }
 
     @Override

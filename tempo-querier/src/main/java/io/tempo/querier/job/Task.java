@@ -35,7 +35,7 @@ public sealed interface Task<A extends Answer> {
 
     /** A question that is answered by looking at whole tables. */
     sealed interface OfTables<A extends Answer> extends Task<A>
-            permits SearchTask, SeriesTask, TagNamesTask, TagValuesTask {
+            permits CensusTask, SearchTask, SeriesTask, TagNamesTask, TagValuesTask {
 
         /** First nanosecond of the window; unix time. */
         long startNanos();
@@ -52,6 +52,11 @@ public sealed interface Task<A extends Answer> {
 
         /** Whether indexes and cached results may be used; false with {@code index=false}. */
         boolean usesIndex();
+
+        /** Whether results may be cached: only if {@link #key} has all that they depend on. */
+        default boolean isCacheable() {
+            return usesIndex();
+        }
 
         /** What a row group must have to change the answer. */
         Condition condition();

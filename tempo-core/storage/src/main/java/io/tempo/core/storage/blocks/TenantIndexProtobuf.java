@@ -39,7 +39,7 @@ final class TenantIndexProtobuf {
                             .setMeta(message(block.meta()))
                             .setCompactedTime(timestamp(block.compactedTime())));
         }
-        return message.build().toByteArray();
+        return message.addAllDamaged(index.damaged()).build().toByteArray();
     }
 
     private static Meta message(BlockMeta meta) {
@@ -61,6 +61,9 @@ final class TenantIndexProtobuf {
         if (!meta.dedicatedColumns().isEmpty()) {
             message.setDedicatedColumns(
                     ByteString.copyFromUtf8(DedicatedColumns.toJson(meta.dedicatedColumns())));
+        }
+        if (meta.latestStartNanos() != 0) {
+            message.setLatestStartNanos(meta.latestStartNanos());
         }
         if (!meta.replaces().isEmpty()) {
             message.setReplaces(bytes(meta.replaces()));
@@ -124,7 +127,10 @@ final class TenantIndexProtobuf {
                             : BlockMeta.ZERO_TIME;
             compacted.add(new CompactedBlock(meta(block.getMeta()), time));
         }
-        return new TenantIndex(instant(message.getCreatedAt()), new TenantBlocks(live, compacted));
+        return new TenantIndex(
+                instant(message.getCreatedAt()),
+                new TenantBlocks(live, compacted),
+                message.getDamagedList());
     }
 
     private static BlockMeta meta(Meta meta) throws DamagedBlockException {
@@ -163,7 +169,8 @@ final class TenantIndexProtobuf {
                 dedicatedColumns(meta.getDedicatedColumns().toStringUtf8(), blockId),
                 meta.getReplicationFactor(),
                 ids(meta.getReplaces()),
-                meta.getBloomChecksumsList());
+                meta.getBloomChecksumsList(),
+                meta.getLatestStartNanos());
     }
 
     private static void checkMeta(UUID blockId, String format, long... numbers)
