@@ -81,10 +81,10 @@ class IncidentsTest {
 
         browser.checkAccessibility();
         browser.click(".impact a", "globex");
-        browser.see(".found .cause", "INSERT order_lines");
+        browser.see(".found .cause", "INSERT INTO order_lines");
         browser.back();
         browser.click(".impact a", "What else differs");
-        browser.see(FIRST_FINDING, "orders INSERT order_lines");
+        browser.see(FIRST_FINDING, "orders INSERT INTO order_lines");
         browser.see(".differences tbody tr:first-child", "qty=0");
     }
 
@@ -106,8 +106,7 @@ class IncidentsTest {
         browser.click(".groups thead button", "Change");
         browser.see(".groups tbody tr:first-child", "cart");
         browser.click(".groups tbody tr:first-child .worse", "→");
-        browser.see(
-                FIRST_FINDING, "FROM prices WHERE product_id = ? to postgresql cart-db/cart: 1 →");
+        browser.see(FIRST_FINDING, "cart SELECT cents FROM prices WHERE product_id = ? to");
         browser.see(FIRST_CARD + " caption b", "service.version");
         browser.see(FIRST_CARD + " tbody tr:first-child", "2.5.0");
 

@@ -166,11 +166,17 @@ class NumbersTest {
     private static List<Sent> calls(String from, String to) {
         Predicate<Sent> between = s -> sent.caller(s).equals(from) && s.service().equals(to);
         Predicate<Sent> outside =
-                s ->
-                        to.equals(s.value("db.system.name") + " " + s.value("db.namespace"))
-                                || (to.contains(".") && to.equals(hostOf(s)));
+                s -> to.equals(databaseOf(s)) || (to.contains(".") && to.equals(hostOf(s)));
 
         return sent.where(between.or(outside.and(s -> s.service().equals(from))));
+    }
+
+    /** The demo's servers have their usual ports, and its Redis is called "redis". */
+    private static String databaseOf(Sent call) {
+        String server = call.value("server.address");
+        return call.value("db.system.name")
+                + (server.equals("redis") ? " " : " " + server + "/")
+                + call.value("db.namespace");
     }
 
     private static String hostOf(Sent call) {
