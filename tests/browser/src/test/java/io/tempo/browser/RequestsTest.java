@@ -169,6 +169,36 @@ class RequestsTest {
     }
 
     @Test
+    void everyPageCallsARequestByItsRouteAndFoldsBackgroundWork(Browser browser) throws Exception {
+        below(span("bff", "GET").setKind(SpanKind.SPAN_KIND_SERVER), "bff", "profile")
+                .setKind(SpanKind.SPAN_KIND_INTERNAL)
+                .addAttributes(Traces.attribute("http.route", "/profiles/:id"));
+        span("worker", "BRPOP").setKind(SpanKind.SPAN_KIND_CLIENT);
+        open(browser, "search");
+        browser.see(".found", "GET /profiles/:id");
+        assertThat(browser.count(".found > li")).isOne();
+        browser.click(".results > button", "1 trace of work in the background");
+        browser.see(".found", "BRPOP");
+        browser.click(".found a", "GET /profiles/:id");
+        browser.see(".heading h1", "GET /profiles/:id");
+        open(browser, "explore&by=name");
+        browser.see(".groups tbody", "GET /profiles/:id");
+        assertThat(browser.count(".groups tbody tr")).isOne();
+    }
+
+    @Test
+    void aNumberThatIsSentAsTextHasARowOfItsOwn(Browser browser) throws Exception {
+        span("till", "pay").addAttributes(Traces.attribute("code", 200));
+        span("till", "pay").addAttributes(Traces.attribute("code", 200));
+        span("till", "pay").addAttributes(Traces.attribute("code", "200"));
+        open(browser, "explore&by=span.code");
+        browser.see(".groups tbody", "200");
+        assertThat(browser.rows(".groups tbody tr"))
+                .extracting(row -> row.get(0) + ": " + row.get(1))
+                .containsExactly("200: 2", "\"200\": 1");
+    }
+
+    @Test
     void aWrongClockDoesNotStretchTheChart(Browser browser) throws Exception {
         below(span("kiosk", "pay"), "phone", "tap").setStartTimeUnixNano(1).setEndTimeUnixNano(2);
         span("kiosk", "list");

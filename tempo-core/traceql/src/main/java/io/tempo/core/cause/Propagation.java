@@ -123,6 +123,9 @@ final class Propagation {
 
     /** Whether the message of a consumer was processed well later, anywhere in the trace. */
     boolean succeededLater(int consumer) {
+        if (!tree.is(consumer, SpanKind.CONSUMER)) {
+            return false;
+        }
         if (attempts == null) {
             attempts = new HashMap<>();
             for (int span : tree.spans()) {
@@ -133,8 +136,7 @@ final class Propagation {
                 }
             }
         }
-        Call call = callOf(consumer);
-        Integer last = tree.is(consumer, SpanKind.CONSUMER) ? attempts.get(call) : null;
+        Integer last = attempts.get(callOf(consumer));
         if (last == null) {
             return false;
         }

@@ -109,7 +109,7 @@ public final class NameList {
         long[] keys = new long[2 << CACHE_BITS];
         int[] known = new int[2 << CACHE_BITS];
         return key -> {
-            int slot = 2 * (int) (key * 0x9E3779B97F4A7C15L >>> (64 - CACHE_BITS));
+            int slot = 2 * (int) ((key * 0x9E3779B97F4A7C15L) >>> (64 - CACHE_BITS));
             if (known[slot + 1] != 0 && keys[slot + 1] == key) {
                 return known[slot + 1] - 1;
             }
