@@ -19,6 +19,8 @@ import io.tempo.querier.diagnosis.TraceSource;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.QueryContext;
+import io.tempo.querier.incident.IncidentReport;
+import io.tempo.querier.incident.Incidents;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -30,6 +32,7 @@ final class DiagnosisApi {
 
     private static final int DEFAULT_STEPS = 60;
     private static final int MAX_STEPS = 1000;
+    private static final int MAX_INCIDENT_STEPS = 120;
 
     private final ApiContext api;
 
@@ -69,6 +72,21 @@ final class DiagnosisApi {
                         call.caller(),
                         selection,
                         source -> Requests.count(source, selection, step)));
+    }
+
+    HttpResponse incidents(ApiCall call) throws Exception {
+        return response(incidents(call.parameters(), call.caller()));
+    }
+
+    IncidentReport incidents(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        Selection selection = selection(parameters, caller);
+        // The search for periods takes time by the square of the steps.
+        long step =
+                Math.max(
+                        stepSeconds(parameters, selection),
+                        Math.ceilDiv(selection.seconds(), MAX_INCIDENT_STEPS));
+        return answer(api, caller, selection, source -> Incidents.find(source, selection, step));
     }
 
     ErrorReport errors(Parameters parameters, Caller caller)

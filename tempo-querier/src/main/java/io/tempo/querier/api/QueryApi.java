@@ -140,6 +140,7 @@ public final class QueryApi implements AutoCloseable {
         add(server, api + "/changes", diagnosis::changes);
         add(server, api + "/sampling", diagnosis::sampling);
         add(server, api + "/requests", diagnosis::requests);
+        add(server, api + "/incidents", diagnosis::incidents);
         add(server, api + "/map", map::map);
         add(server, api + "/query/explain", explain::explain);
         add(server, api + "/query/interpret", text::interpret);

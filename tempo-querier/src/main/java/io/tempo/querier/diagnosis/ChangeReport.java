@@ -61,6 +61,7 @@ public record ChangeReport(
      * One of the two selections.
      *
      * @param storedTraces as the total of the sample, without the weights of sampling thresholds
+     * @param medianMs of the roots; likewise {@code p95Ms}
      * @param typicalTraceID of median duration among the requests that succeeded; "" if none did
      */
     public record Side(

@@ -175,7 +175,8 @@ public final class Changes {
 
     private static ChangeReport.Side side(Selection selection, Traffic traffic) {
         Collection<WeightedTrace> traces = traffic.traces();
-        ToDoubleFunction<WeightedTrace> millis = one -> Figures.millis(one.trace().durationNanos());
+        ToDoubleFunction<WeightedTrace> millis =
+                one -> Figures.millis(one.trace().details().request().getDurationNanos());
         double failed =
                 traces.stream()
                         .filter(one -> one.outcome() == Outcome.FAILED)

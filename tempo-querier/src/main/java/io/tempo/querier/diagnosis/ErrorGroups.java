@@ -58,6 +58,13 @@ public final class ErrorGroups {
         return new ErrorGroups(Population.of(source, selection, stepSeconds, Kind.ERROR)).report();
     }
 
+    /** All groups of a population that has counted its errors, without their trends. */
+    public static List<ErrorReport.Group> groupsOf(Population population)
+            throws InterruptedException {
+        return new ErrorGroups(population)
+                .groups.stream().map(new ErrorTimeline(population, false)::describe).toList();
+    }
+
     /** Who is hit by the group with an id; empty if there is no such group. */
     public static Optional<ErrorImpact> impact(
             TraceSource source, Selection selection, long stepSeconds, String id)
@@ -68,7 +75,7 @@ public final class ErrorGroups {
             if (group.key().id().equals(id)) {
                 return Optional.of(
                         new ImpactSearch(population, group)
-                                .run(new ErrorTimeline(population).describe(group)));
+                                .run(new ErrorTimeline(population, true).describe(group)));
             }
         }
         return Optional.empty();
@@ -122,7 +129,7 @@ public final class ErrorGroups {
                 groups.isEmpty()
                         ? List.of()
                         : groups.stream()
-                                .map(new ErrorTimeline(population)::describe)
+                                .map(new ErrorTimeline(population, true)::describe)
                                 .sorted(
                                         Comparator.comparing(ErrorReport.Group::noise)
                                                 .thenComparing(group -> group.trend().isEmpty()))

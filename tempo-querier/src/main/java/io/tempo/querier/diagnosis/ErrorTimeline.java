@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.census.Census;
+import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.CensusTaker;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
@@ -20,6 +21,7 @@ final class ErrorTimeline {
     private static final double MIN_GROWTH = 2;
 
     private final Population population;
+    private final boolean withTrends;
 
     /** All stored requests in each step, and in as long a time before the first. */
     private final double[] requests;
@@ -27,16 +29,17 @@ final class ErrorTimeline {
     private final double earlierRequests;
     private final Map<Stratum, Long> earlierErrors = new HashMap<>();
 
-    /** Counts the time before, of all traces: their stored census does not depend on the query. */
-    ErrorTimeline(Population population) throws InterruptedException {
+    /**
+     * For trends it counts the time before, of all traces: their stored census does not depend on
+     * the query.
+     */
+    ErrorTimeline(Population population, boolean withTrends) throws InterruptedException {
         this.population = population;
         Selection before = population.selection().before(population.selection().seconds());
+        CensusPlan plan = before.plan(before.seconds(), Map.of(Kind.TRACE, 0, Kind.ERROR, 0));
         Census earlier =
-                population
-                        .source()
-                        .census(
-                                before.plan(before.seconds(), Map.of(Kind.TRACE, 0, Kind.ERROR, 0)),
-                                Optional.empty());
+                withTrends ? population.source().census(plan, Optional.empty()) : new Census(plan);
+        this.withTrends = withTrends;
         requests = traces(population.storedCensus());
         earlierRequests = traces(earlier)[0];
         earlier.of(Kind.ERROR)
@@ -64,7 +67,7 @@ final class ErrorTimeline {
         return group.describe(
                 population.selection(),
                 Arrays.stream(counts).mapToObj(Math::round).toList(),
-                trend(group, stored));
+                withTrends ? trend(group, stored) : "");
     }
 
     /**

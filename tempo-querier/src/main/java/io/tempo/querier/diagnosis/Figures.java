@@ -70,12 +70,12 @@ public final class Figures {
     }
 
     /** Four significant digits, for JSON. */
-    static double rounded(double value) {
+    public static double rounded(double value) {
         return new BigDecimal(value).round(new MathContext(4)).doubleValue();
     }
 
     /** Two significant digits, or all that are before the point. */
-    static String number(double value) {
+    public static String number(double value) {
         return Math.abs(value) >= 10
                 ? Long.toString(Math.round(value))
                 : new BigDecimal(value)
@@ -93,7 +93,7 @@ public final class Figures {
     }
 
     /** Never 100% for less than all. */
-    static String percent(double share) {
+    public static String percent(double share) {
         return (share < 1 && share > 0.99 ? "99" : number(100 * share)) + "%";
     }
 

@@ -5,6 +5,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.census.Census;
 import io.tempo.core.census.Member;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
@@ -24,7 +25,11 @@ import io.tempo.querier.job.TraceSubset;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -33,8 +38,6 @@ import java.util.stream.Stream;
  * do. For one thread.
  */
 public final class PageQueries {
-
-    private static final long SECOND = 1_000_000_000;
 
     /** About what a span takes in a block. */
     private static final long SPAN_BYTES = 80;
@@ -156,35 +159,47 @@ public final class PageQueries {
     private List<PlannedJob> joins(
             Task.OfTables<?> task, Collection<Member> traces, TraceSubset.Copies copies)
             throws InterruptedException {
+        Map<TraceId, Long> seconds = new HashMap<>();
+        traces.forEach(one -> seconds.put(one.trace(), one.second()));
+        TraceIds all = TraceIds.of(seconds.keySet());
+        LongSummaryStatistics times = traces.stream().mapToLong(Member::second).summaryStatistics();
         List<PlannedJob> jobs = new ArrayList<>();
         for (Sources sources : session.sources()) {
             List<PlaceShare> shares =
                     places().stream()
-                            .filter(place -> place.tenant().equals(sources.tenant()))
+                            .filter(
+                                    place ->
+                                            place.tenant().equals(sources.tenant())
+                                                    && isNear(
+                                                            place, times.getMin(), times.getMax()))
                             .map(
                                     place ->
                                             place.with(
-                                                    TraceIds.of(
-                                                            traces.stream()
-                                                                    .filter(
-                                                                            one ->
-                                                                                    Place.areNear(
-                                                                                            place
-                                                                                                    .times(),
-                                                                                            new Bounds(
-                                                                                                    one
-                                                                                                                    .second()
-                                                                                                            * SECOND,
-                                                                                                    one
-                                                                                                                    .second()
-                                                                                                            * SECOND)))
-                                                                    .map(Member::trace)
-                                                                    .toList())))
+                                                    isNear(place, times.getMin(), times.getMin())
+                                                                    && isNear(
+                                                                            place,
+                                                                            times.getMax(),
+                                                                            times.getMax())
+                                                            ? all
+                                                            : all.filter(
+                                                                    id ->
+                                                                            isNear(
+                                                                                    place,
+                                                                                    seconds.get(id),
+                                                                                    seconds.get(
+                                                                                            id)))))
                             .toList();
             JoinPlanner.plan(task, shares)
                     .forEach(job -> jobs.add(job.with(TraceSubset.ALL.from(copies))));
         }
         return jobs;
+    }
+
+    private static boolean isNear(PlaceShare place, long fromSecond, long toSecond) {
+        return Place.areNear(
+                place.times(),
+                new Bounds(
+                        TimeUnit.SECONDS.toNanos(fromSecond), TimeUnit.SECONDS.toNanos(toSecond)));
     }
 
     /**

@@ -25,6 +25,7 @@ final class SpanSource {
     /** In seconds. */
     static final long PRESENT = 100_000;
 
+    private static final String VERSION = "service.version";
     private static final long SECOND = 1_000_000_000;
 
     private final TracesData.Builder spans = TracesData.newBuilder();
@@ -91,6 +92,11 @@ final class SpanSource {
                                     .setStringValue(value));
         }
 
+        /** Of a version of its service. */
+        Call inVersion(String version) {
+            return with(VERSION, version);
+        }
+
         Call ok() {
             return with("http.status_code", "200");
         }
@@ -143,6 +149,9 @@ final class SpanSource {
                     .setMessage(call.error());
         }
         call.change().accept(span);
+        span.getAttributesList().stream()
+                .filter(one -> one.getKey().equals(VERSION))
+                .forEach(resource.getResourceBuilder()::addAttributes);
         return end;
     }
 

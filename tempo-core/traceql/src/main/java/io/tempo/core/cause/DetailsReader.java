@@ -179,7 +179,7 @@ public final class DetailsReader {
             request.setOperation(texts.operation(named)).setOperationServiceName(service(named));
         }
         request.setBackground(texts.isBackground(tree.trace()));
-        if (hint == DetailsHint.ERRORS) {
+        if (hint != DetailsHint.CAUSE) {
             request.setStartTimeUnixNano(tree.start(top)).setDurationNanos(tree.duration(top));
         }
         request.setIncomplete(hint != DetailsHint.CAUSE && !tree.isComplete());

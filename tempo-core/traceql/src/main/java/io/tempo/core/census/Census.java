@@ -99,7 +99,7 @@ public final class Census {
                 });
     }
 
-    void trim(Stratum.Kind kind, Tally tally) {
+    private void trim(Stratum.Kind kind, Tally tally) {
         tally.trim(plan.membersOf(kind), plan.leastShare());
     }
 

@@ -31,6 +31,7 @@ import io.tempo.core.search.TraceOrder;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -82,6 +83,10 @@ public final class CensusTaker {
     private final Census census;
     private final CensusPlan plan;
     private final TraceTable table;
+    private final int[] members;
+    private final boolean countsEntries;
+    private final boolean countsInner;
+    private final boolean countsOrphans;
     private final int[] firstSpan;
     private final long[] starts;
     private final long[] durations;
@@ -91,7 +96,7 @@ public final class CensusTaker {
     private final StringColumn traceStates;
     private final double[] adjustedCounts;
     private final Services services;
-    private final Supplier<StringColumn> operations;
+    private final Supplier<Operations> operations;
     private final Supplier<Dependencies> dependencies;
     private final Supplier<int[]> parents;
     private final Supplier<Background> background;
@@ -104,6 +109,15 @@ public final class CensusTaker {
     private final long[] cachedDetails = new long[1 << CACHE_BITS];
     private final Tally[] cachedTallies = new Tally[1 << CACHE_BITS];
 
+    /** What names a stratum: nothing, the service, or also something as its operation. */
+    private enum Name {
+        NONE,
+        SERVICE,
+        OPERATION,
+        DATABASES,
+        TARGET
+    }
+
     private TraceId id;
     private double lot;
 
@@ -111,6 +125,10 @@ public final class CensusTaker {
         this.census = census;
         this.plan = census.plan();
         this.table = table;
+        members = Arrays.stream(Kind.values()).mapToInt(plan::membersOf).toArray();
+        countsEntries = plan.counts(Kind.ENTRY);
+        countsInner = plan.counts(Kind.INNER);
+        countsOrphans = plan.counts(Kind.ORPHAN);
         firstSpan = table.traceSpanStart();
         starts = table.numbers(NumberField.SPAN_START);
         durations = table.numbers(NumberField.SPAN_DURATION);
@@ -120,7 +138,7 @@ public final class CensusTaker {
         traceStates = table.strings(StringField.SPAN_TRACE_STATE);
         adjustedCounts = new double[traceStates.strings().size()];
         services = new Services(table);
-        operations = Suppliers.memoize(() -> new Operations(table).column());
+        operations = Suppliers.memoize(() -> new Operations(table));
         dependencies = Suppliers.memoize(() -> new Dependencies(table, new NameList()));
         parents = Suppliers.memoize(() -> new ParentResolver(table).parents());
         background = Suppliers.memoize(() -> new Background(table));
@@ -169,27 +187,19 @@ public final class CensusTaker {
 
     /** Returns whether any span has an error. */
     private boolean addSpans(int trace) {
-        boolean countsOperations = plan.counts(Kind.ENTRY);
-        int[] parentRows = plan.counts(Kind.ORPHAN) ? parents.get() : null;
+        int[] parentRows = countsOrphans ? parents.get() : null;
         boolean hasErrors = false;
         for (int span = firstSpan[trace]; span < firstSpan[trace + 1]; span++) {
             SpanOutcome outcome = outcomes.apply(span);
             hasErrors |= outcome != SpanOutcome.OK;
-            if (countsOperations) {
+            if (countsEntries) {
                 addOperation(span, outcome);
             }
             if (parentRows != null && parentRows[span] < 0 && parentIds[span] != 0) {
-                count(Kind.ORPHAN, span, true, null, outcomeOf(outcome), second(span), 0);
+                count(Kind.ORPHAN, span, Name.SERVICE, outcomeOf(outcome), second(span), 0);
             }
             if (parentRows != null && isExternal(span)) {
-                count(
-                        Kind.UNANSWERED,
-                        span,
-                        true,
-                        targets.get(),
-                        outcomeOf(outcome),
-                        second(span),
-                        0);
+                count(Kind.UNANSWERED, span, Name.TARGET, outcomeOf(outcome), second(span), 0);
             }
         }
         return hasErrors;
@@ -219,16 +229,12 @@ public final class CensusTaker {
                 parentIds[span] == 0
                         || kinds[span] == SpanKind.SERVER.code()
                         || kinds[span] == SpanKind.CONSUMER.code();
-        // Each statement is an operation, and a service can have thousands.
-        if (isEntry || (plan.counts(Kind.INNER) && !dependencies.get().isDatabase(span))) {
-            count(
-                    isEntry ? Kind.ENTRY : Kind.INNER,
-                    span,
-                    true,
-                    operations.get(),
-                    outcomeOf(outcome),
-                    second(span),
-                    0);
+        if (isEntry) {
+            count(Kind.ENTRY, span, Name.OPERATION, outcomeOf(outcome), second(span), 0);
+        } else if (countsInner) {
+            // Each statement is an operation, and a service can have thousands.
+            Name name = dependencies.get().isDatabase(span) ? Name.DATABASES : Name.OPERATION;
+            count(Kind.INNER, span, name, outcomeOf(outcome), second(span), 0);
         }
     }
 
@@ -243,8 +249,7 @@ public final class CensusTaker {
             count(
                     isRequest ? Kind.REQUEST : Kind.DOUBTFUL,
                     top,
-                    !isRequest,
-                    null,
+                    isRequest ? Name.NONE : Name.SERVICE,
                     outcome,
                     starts[top] / SECOND,
                     Cells.binOf(durations[top]));
@@ -308,24 +313,19 @@ public final class CensusTaker {
         }
     }
 
-    /**
-     * Counts a span.
-     *
-     * @param names has its operation; null for a kind without one
-     */
-    private void count(
-            Kind kind,
-            int span,
-            boolean byService,
-            StringColumn names,
-            Outcome outcome,
-            long second,
-            int bin) {
+    /** Counts a span. */
+    private void count(Kind kind, int span, Name name, Outcome outcome, long second, int bin) {
         if (!plan.covers(second)) {
             return;
         }
-        int service = byService ? services.idOf(span) : -1;
-        int operation = names == null ? -1 : names.ids()[span];
+        int service = name == Name.NONE ? -1 : services.idOf(span);
+        int operation =
+                switch (name) {
+                    case NONE, SERVICE -> -1;
+                    case DATABASES -> -2;
+                    case OPERATION -> operations.get().idOf(span);
+                    case TARGET -> targets.get().ids()[span];
+                };
         int variant = kind == Kind.DOUBTFUL && parentIds[span] == 0 ? 1 : 0;
         double adjustedCount = adjustedCount(span);
         long ids = (long) service << Integer.SIZE | Integer.toUnsignedLong(operation);
@@ -346,22 +346,31 @@ public final class CensusTaker {
                     census.tally(
                             Stratum.of(
                                     kind,
-                                    byService ? services.of(span) : "",
-                                    names == null ? "" : names.strings().text(operation),
+                                    name == Name.NONE ? "" : services.of(span),
+                                    switch (name) {
+                                        case NONE, SERVICE -> "";
+                                        case DATABASES -> Stratum.DATABASES;
+                                        case OPERATION -> operations.get().of(span);
+                                        case TARGET -> targets.get().strings().text(operation);
+                                    },
                                     outcome,
                                     variant,
                                     adjustedCount));
         }
         Tally tally = cachedTallies[slot];
+        if (kind == Kind.ENTRY || kind == Kind.INNER) {
+            tally.addDuration(plan, second, durations[span]);
+        }
         boolean namesSpan = (kind == Kind.ORPHAN || kind == Kind.UNANSWERED) && tally.takes(lot);
         add(kind, tally, namesSpan ? table.numbers(NumberField.SPAN_ID)[span] : 0, second, bin);
     }
 
     private void add(Kind kind, Tally tally, long spanId, long second, int bin) {
         tally.add(plan, second, bin, 1);
-        if (tally.takes(lot) && plan.membersOf(kind) > 0) {
+        int most = members[kind.ordinal()];
+        if (most > 0 && tally.takes(lot)) {
             tally.add(new Member(id, spanId, second));
-            census.trim(kind, tally);
+            tally.trim(most, plan.leastShare());
         }
     }
 

@@ -30,6 +30,9 @@ public record Stratum(
     /** The operation of the strata that exceed the limit of a census. */
     public static final String OTHER_OPERATIONS = "(other operations)";
 
+    /** The operation of all calls of a service to databases. */
+    public static final String DATABASES = "(databases)";
+
     /** All parts of traces. */
     public static final Stratum TRACES = of(Kind.TRACE, "", "", Outcome.NO_ERRORS, 0, 1);
 
@@ -48,7 +51,7 @@ public record Stratum(
         ERROR,
         /** Roots, server spans and consumer spans, by operation and their own outcome. */
         ENTRY,
-        /** Likewise the other spans, apart from calls to databases. It has no members. */
+        /** Likewise the other spans. It has no members. */
         INNER,
         /** Spans whose parent is missing, by service and their own outcome. */
         ORPHAN,

@@ -19,7 +19,11 @@ public final class Tally {
 
     private static final int MEMBER_BYTES = 130;
 
+    /** Durations are summed as their logarithms, in so many units for each doubling. */
+    private static final int LOG_UNITS = 8;
+
     private final Cells cells = new Cells();
+    private final Cells logDurations = new Cells();
     private final TreeMap<Double, Member> members = new TreeMap<>();
     private long count;
     private long firstSecond = Long.MAX_VALUE;
@@ -53,6 +57,24 @@ public final class Tally {
         double[] counts = new double[steps];
         cells.forEach((step, _, more) -> counts[(int) step] += (double) more);
         return counts;
+    }
+
+    /**
+     * Of operations, for each of so many steps the sum of log2 of their durations in microseconds.
+     */
+    public double[] logDurationsBySteps(int steps) {
+        double[] sums = new double[steps];
+        logDurations.forEach((step, _, more) -> sums[(int) step] += (double) more / LOG_UNITS);
+        return sums;
+    }
+
+    void addDuration(CensusPlan plan, long second, long nanos) {
+        // The exponent and the first bits of a double are its logarithm within 0.09.
+        long bits =
+                Double.doubleToRawLongBits(Math.max(1, nanos / 1000.0))
+                        - Double.doubleToRawLongBits(1);
+        logDurations.add(
+                plan.stepOf(second), 0, bits / ((1L << (Double.PRECISION - 1)) / LOG_UNITS));
     }
 
     /**
@@ -100,6 +122,13 @@ public final class Tally {
                         add(plan, second, bin, more);
                     }
                 });
+        other.logDurations.forEach(
+                (step, bin, more) -> {
+                    long second = ofOther.startSecond() + step * ofOther.stepSeconds();
+                    if (plan.covers(second)) {
+                        logDurations.add(plan.stepOf(second), bin, more);
+                    }
+                });
         if (ofOther.stepSeconds() > 1) {
             firstSecond = first;
             lastSecond = Math.max(lastSecond, other.lastSecond);
@@ -127,11 +156,14 @@ public final class Tally {
     }
 
     long memoryBytes() {
-        return cells.memoryBytes() + (long) MEMBER_BYTES * members.size();
+        return cells.memoryBytes()
+                + logDurations.memoryBytes()
+                + (long) MEMBER_BYTES * members.size();
     }
 
     void write(CodedOutputStream out) throws IOException {
         cells.write(out);
+        logDurations.write(out);
 
         out.writeUInt64NoTag(firstSecond);
         out.writeUInt64NoTag(lastSecond);
@@ -150,6 +182,7 @@ public final class Tally {
     static Tally read(CodedInputStream in, long steps) throws IOException {
         Tally tally = new Tally();
         tally.count = tally.cells.read(in, steps);
+        tally.logDurations.read(in, steps);
 
         tally.firstSecond = in.readUInt64();
         tally.lastSecond = in.readUInt64();

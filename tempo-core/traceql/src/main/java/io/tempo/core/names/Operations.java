@@ -74,7 +74,7 @@ public final class Operations {
         sentNames = sent.ids();
         maskedNames = names.mapping(sent.strings(), Masks::ofName);
         methods = names.mapping(sent.strings(), name -> isOnlyMethod(name) ? name : "");
-        statements = attribute(Conventions.STATEMENT, Statements.namer());
+        statements = attribute(Conventions.STATEMENT, Statements::nameOf);
         routes = attribute(Conventions.ROUTE, Masks::ofName);
     }
 
@@ -103,7 +103,8 @@ public final class Operations {
         return new StringColumn(ids, names.strings());
     }
 
-    private int idOf(int span) {
+    /** The same for the spans of one operation. Only what is asked for is named. */
+    public int idOf(int span) {
         if (kinds[span] != SpanKind.SERVER.code()) {
             int statement = statements.applyAsInt(span);
             return statement != NONE ? statement : maskedNames.applyAsInt(sentNames[span]);

@@ -104,7 +104,7 @@ class MasksTest {
         for (String part :
                 new String[] {"a", "1.", "select a ", "x-", "(?, ?), ", "select 1 from (", "'"}) {
             assertThat(Masks.ofName(part.repeat(50_000))).hasSizeLessThanOrEqualTo(200);
-            assertThat(Statements.namer().apply("select " + part.repeat(50_000)))
+            assertThat(Statements.nameOf("select " + part.repeat(50_000)))
                     .hasSizeLessThanOrEqualTo(200);
         }
     }

@@ -1,0 +1,433 @@
+package io.tempo.querier.incident;
+
+import io.tempo.core.census.CensusPlan;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.names.Operations;
+import io.tempo.querier.diagnosis.ChangeReport;
+import io.tempo.querier.diagnosis.ChangeReport.Finding;
+import io.tempo.querier.diagnosis.Changes;
+import io.tempo.querier.diagnosis.ErrorGroups;
+import io.tempo.querier.diagnosis.ErrorReport;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.Population;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.TraceSource;
+import io.tempo.querier.incident.IncidentReport.Comparison;
+import io.tempo.querier.incident.IncidentReport.Incident;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Finds the incidents of a selection. It looks back as far again as the time range. Not
+ * thread-safe.
+ */
+public final class Incidents {
+
+    /** Each comparison of a period reads two samples. */
+    private static final int MAX_COMPARISONS = 8;
+
+    /** Of a baseline, if its period is shorter. */
+    private static final int BASELINE_STEPS = 20;
+
+    /** A step may lack spans until so long after its end. */
+    private static final long ARRIVAL_SECONDS = 30;
+
+    /** An operation is failing if it fails this share of at least so many calls. */
+    private static final double FAILING_SHARE = 0.5;
+
+    private static final int FAILING_CALLS = 5;
+
+    private static final Set<String> WORSE = Set.of("errors", "slower", "more_calls");
+
+    private final TraceSource source;
+    private final Selection selection;
+    private final Population population;
+    private final CensusPlan plan;
+    private final OperationSeries series;
+    private final Releases releases;
+    private final List<Found> found = new ArrayList<>();
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    /** An incident whose consequences are still collected. */
+    private record Found(Period period, Incident incident) {}
+
+    private Incidents(TraceSource source, Selection selection, long stepSeconds)
+            throws InterruptedException {
+        this.source = source;
+        this.selection = selection;
+        long back =
+                stepSeconds
+                        * Math.min(
+                                Math.ceilDiv(selection.seconds(), stepSeconds),
+                                selection.startSeconds() / stepSeconds);
+        long end =
+                Math.clamp(
+                        source.now().getEpochSecond(),
+                        selection.startSeconds(),
+                        selection.endSeconds());
+        population =
+                Population.of(
+                        source,
+                        new Selection(selection.query(), selection.startSeconds() - back, end),
+                        stepSeconds,
+                        Kind.ERROR,
+                        Kind.ENTRY,
+                        Kind.INNER);
+        plan = population.census().plan();
+        series = new OperationSeries(population.census());
+        releases = new Releases(source, plan);
+    }
+
+    /** The incidents that reach into the time range, with starts and ends in steps of a length. */
+    public static IncidentReport find(TraceSource source, Selection selection, long stepSeconds)
+            throws InterruptedException {
+        Incidents incidents = new Incidents(source, selection, stepSeconds);
+        List<ErrorReport.Group> errors =
+                ErrorGroups.groupsOf(incidents.population).stream()
+                        .filter(group -> !group.noise())
+                        .toList();
+        incidents.addChanges(errors);
+        incidents.addFailing(errors);
+        incidents.addTraffic();
+        incidents.warnings.addAll(incidents.population.warnings());
+        return new IncidentReport(
+                incidents.found.stream()
+                        .map(Found::incident)
+                        .sorted(
+                                Comparator.comparing((Incident one) -> !one.ongoing())
+                                        .thenComparingLong(
+                                                one -> -one.endUnixMs() / (1000 * stepSeconds)))
+                        .toList(),
+                1000 * stepSeconds,
+                List.copyOf(incidents.warnings));
+    }
+
+    /**
+     * Compares each suspected period with the time before; those that resemble each other, once.
+     */
+    private void addChanges(List<ErrorReport.Group> errors) throws InterruptedException {
+        List<Suspect> open =
+                Stream.concat(
+                                errors.stream().flatMap(group -> series.errors(group).stream()),
+                                series.delays().stream())
+                        .filter(one -> isInRange(one.period()))
+                        .sorted(
+                                Comparator.comparing((Suspect one) -> one.error().isEmpty())
+                                        .thenComparingDouble(one -> -one.period().score()))
+                        .collect(Collectors.toCollection(ArrayList::new));
+        List<Suspect> all = List.copyOf(open);
+        for (int compared = 0; !open.isEmpty() && compared < MAX_COMPARISONS; compared++) {
+            Period period = open.getFirst().period();
+            List<Suspect> alike =
+                    open.stream().filter(one -> one.period().resembles(period)).toList();
+            open.removeAll(alike);
+            compare(period, alike, all, open);
+        }
+        if (!open.isEmpty()) {
+            warnings.add(
+                    "More operations changed than were examined, such as %s %s. Choose a shorter time or a narrower query to see all."
+                            .formatted(open.getFirst().service(), open.getFirst().operation()));
+        }
+    }
+
+    private void compare(Period period, List<Suspect> alike, List<Suspect> all, List<Suspect> open)
+            throws InterruptedException {
+        Comparison times = comparisonOf(period);
+        ChangeReport report =
+                Changes.between(
+                        source,
+                        new Selection(selection.query(), times.start(), times.end()),
+                        new Selection(
+                                selection.query(), times.baselineStart(), times.baselineEnd()),
+                        false);
+        Map<Finding, Incident> leading = new LinkedHashMap<>();
+        for (Finding finding : report.findings()) {
+            CallPath path = CallPath.of(report, finding);
+            Optional<Suspect> suspect =
+                    all.stream()
+                            .filter(
+                                    one ->
+                                            one.period().overlaps(period)
+                                                    && one.isExplainedBy(finding, path))
+                            .max(Comparator.comparingDouble(one -> one.period().score()));
+            Optional<Finding> cause =
+                    leading.keySet().stream()
+                            .filter(
+                                    other ->
+                                            follows(
+                                                    finding,
+                                                    path,
+                                                    other,
+                                                    CallPath.of(report, other)))
+                            .findFirst();
+            if (cause.isPresent()) {
+                leading.get(cause.get()).consequences().add(finding.text());
+            } else if (suspect.filter(alike::contains).isPresent() && !isKnown(finding, period)) {
+                leading.put(finding, incident(finding, suspect.get(), times));
+                found.add(new Found(suspect.get().period(), leading.get(finding)));
+            } else {
+                continue;
+            }
+            // The operations above a delay are slower too, with less clear edges.
+            open.removeIf(
+                    one ->
+                            one.period().overlaps(period)
+                                    && one.isExplainedBy(finding, path)
+                                    && Math.abs(one.period().from() - period.from())
+                                            < period.to() - period.from());
+        }
+    }
+
+    private boolean isKnown(Finding finding, Period period) {
+        return found.stream()
+                .anyMatch(
+                        one ->
+                                one.period.overlaps(period)
+                                        && one.incident.kind().equals(finding.kind())
+                                        && one.incident.query().equals(finding.query()));
+    }
+
+    /** Whether a finding follows from a more important one. Two errors are two incidents. */
+    private static boolean follows(
+            Finding finding, CallPath path, Finding cause, CallPath causePath) {
+        if (!WORSE.contains(finding.kind())) {
+            return path.sharesRequestsWith(causePath);
+        }
+        boolean fails = finding.kind().equals("errors");
+        boolean isSameService = finding.service().equals(cause.service());
+        return fails
+                ? !cause.kind().equals("errors") && isSameService && path.isInLineWith(causePath)
+                : isSameService || path.isInLineWith(causePath);
+    }
+
+    private Incident incident(Finding finding, Suspect suspect, Comparison times)
+            throws InterruptedException {
+        Period period = suspect.period();
+        long start = millis(period.from());
+        // The newest steps lack the slow calls that have not ended.
+        boolean isOngoing =
+                period.isOpen()
+                        || second(period.to()) > source.now().getEpochSecond() - ARRIVAL_SECONDS;
+        long end = isOngoing ? 1000 * plan.endSecond() : millis(period.to());
+        if (suspect.error().isPresent()) {
+            // An error that did not happen otherwise has its exact times.
+            start =
+                    Math.clamp(
+                            suspect.error().get().firstUnixMs(), start, millis(period.from() + 1));
+            end =
+                    isOngoing
+                            ? end
+                            : Math.clamp(
+                                    suspect.error().get().lastUnixMs(),
+                                    Math.max(start, millis(period.to() - 1)),
+                                    Math.max(start, end));
+        }
+        return new Incident(
+                finding.kind(),
+                finding.service(),
+                finding.operation(),
+                finding.text(),
+                start,
+                end,
+                isOngoing,
+                finding.before(),
+                finding.after(),
+                suspect.inside(),
+                !population.isCounted()
+                        || suspect.error().filter(ErrorReport.Group::estimated).isPresent(),
+                suspect.error().map(Incidents::causeOf).orElse(null),
+                finding.shared(),
+                releases.near(finding.service(), period.from()).orElse(null),
+                new ArrayList<>(),
+                finding.query(),
+                finding.example(),
+                times);
+    }
+
+    private static IncidentReport.Cause causeOf(ErrorReport.Group group) {
+        return new IncidentReport.Cause(group.id(), group.exceptionType(), group.message());
+    }
+
+    /**
+     * The steps at the edges are only in part within the period, so a longer one does without them.
+     */
+    private Comparison comparisonOf(Period period) {
+        int to = period.isOpen() ? (int) plan.steps() : period.to();
+        int margin = to - period.from() > 2 ? 1 : 0;
+        int quietTo = Math.max(period.quietFrom() + 1, period.from() - 1);
+        int quietFrom =
+                Math.max(
+                        period.quietFrom(), quietTo - Math.max(BASELINE_STEPS, to - period.from()));
+        return new Comparison(
+                second(period.from() + margin),
+                period.isOpen() ? plan.endSecond() : second(to - margin) - 1,
+                second(Math.min(quietFrom, period.from() - 1)),
+                second(Math.min(quietTo, period.from())) - 1);
+    }
+
+    /** Adds the operations that mostly fail, and did so from their first call on. */
+    private void addFailing(List<ErrorReport.Group> errors) {
+        int first = (int) plan.stepOf(selection.startSeconds());
+        for (ErrorReport.Group group : errors) {
+            double[] counts = OperationSeries.countsOf(group);
+            double[] calls = series.callsOf(group).orElse(new double[counts.length]);
+            double hit = Arrays.stream(counts, first, counts.length).sum();
+            double share = Math.min(1, hit / Arrays.stream(calls, first, counts.length).sum());
+            boolean isKnown =
+                    found.stream().anyMatch(one -> causeOf(group).equals(one.incident.cause()));
+            if (!isKnown
+                    && population.isCounted()
+                    && hit >= FAILING_CALLS
+                    && 2 * group.failed() > group.requests()
+                    && Arrays.stream(calls).sum() > 0
+                    && share >= FAILING_SHARE) {
+                double later =
+                        Arrays.stream(
+                                        calls,
+                                        (int) plan.stepOf(group.lastUnixMs() / 1000) + 1,
+                                        calls.length)
+                                .sum();
+                boolean isOngoing = share * later < FAILING_CALLS;
+                ErrorReport.Example example = group.examples().getFirst();
+                found.add(
+                        new Found(
+                                new Period(0, counts.length, isOngoing, 0, 0),
+                                new Incident(
+                                        "failing",
+                                        group.service(),
+                                        group.operation(),
+                                        "%s %s: %s failed"
+                                                .formatted(
+                                                        group.service(),
+                                                        group.operation(),
+                                                        Figures.percent(share)),
+                                        group.firstUnixMs(),
+                                        isOngoing ? 1000 * plan.endSecond() : group.lastUnixMs(),
+                                        isOngoing,
+                                        0,
+                                        Figures.rounded(share),
+                                        Math.round(hit),
+                                        group.estimated(),
+                                        causeOf(group),
+                                        List.of(),
+                                        null,
+                                        List.of(),
+                                        group.query(),
+                                        new ChangeReport.Example(
+                                                example.traceID(), example.spanID()),
+                                        null)));
+            }
+        }
+    }
+
+    /**
+     * Adds the sudden changes of traffic. Those at the same time fold under the largest, or under
+     * another incident.
+     */
+    private void addTraffic() {
+        if (!population.isCounted()) {
+            return;
+        }
+        record Jump(OperationSeries.Key key, Period period, double[] counts) {}
+        int whole =
+                (int)
+                        Math.clamp(
+                                (Math.min(
+                                                        plan.endSecond() + 1,
+                                                        source.now().getEpochSecond()
+                                                                - ARRIVAL_SECONDS)
+                                                - plan.startSecond())
+                                        / plan.stepSeconds(),
+                                0,
+                                plan.steps());
+        List<Jump> jumps = new ArrayList<>();
+        series.requests()
+                .forEach(
+                        (key, counts) ->
+                                Jumps.in(Arrays.copyOf(counts, whole)).stream()
+                                        .filter(this::isInRange)
+                                        .forEach(
+                                                period ->
+                                                        jumps.add(new Jump(key, period, counts))));
+        jumps.sort(Comparator.comparingDouble(jump -> -jump.period.score()));
+        for (Jump jump : jumps) {
+            Period period = jump.period;
+            double before = perMinute(jump.counts, period.quietFrom(), period.from());
+            double inside = perMinute(jump.counts, period.from(), period.to());
+            String service = series.shownServices().apply(jump.key.service());
+            String text =
+                    "%s %s: %s → %s requests a minute"
+                            .formatted(
+                                    service,
+                                    jump.key.operation(),
+                                    Figures.number(before),
+                                    Figures.number(inside));
+            Optional<Found> cause =
+                    found.stream()
+                            .filter(
+                                    one ->
+                                            one.period.resembles(period)
+                                                    && !one.incident.kind().equals("failing"))
+                            .findFirst();
+            if (cause.isPresent()) {
+                cause.get().incident.consequences().add(text);
+                continue;
+            }
+            found.add(
+                    new Found(
+                            period,
+                            new Incident(
+                                    inside > before ? "more_calls" : "fewer_calls",
+                                    service,
+                                    jump.key.operation(),
+                                    text,
+                                    millis(period.from()),
+                                    period.isOpen() ? 1000 * plan.endSecond() : millis(period.to()),
+                                    period.isOpen(),
+                                    Figures.rounded(before),
+                                    Figures.rounded(inside),
+                                    Math.round(
+                                            Arrays.stream(jump.counts, period.from(), period.to())
+                                                    .sum()),
+                                    population.isWeighted(),
+                                    null,
+                                    List.of(),
+                                    null,
+                                    new ArrayList<>(),
+                                    "{ "
+                                            + Operations.condition(
+                                                    jump.key.service(), jump.key.operation())
+                                            + " }",
+                                    null,
+                                    comparisonOf(period))));
+        }
+    }
+
+    private double perMinute(double[] counts, int from, int to) {
+        return 60
+                * Arrays.stream(counts, from, to).average().orElse(0)
+                / (double) plan.stepSeconds();
+    }
+
+    private boolean isInRange(Period period) {
+        return period.isOpen() || second(period.to()) > selection.startSeconds();
+    }
+
+    private long second(int step) {
+        return plan.startSecond() + step * plan.stepSeconds();
+    }
+
+    private long millis(int step) {
+        return 1000 * second(step);
+    }
+}

@@ -1,0 +1,125 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.SpanSource.Call.client;
+import static io.tempo.querier.diagnosis.SpanSource.Call.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.incident.IncidentReport.Incident;
+import io.tempo.querier.incident.Incidents;
+
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Incidents of random kind, start and length, in two days whose traffic and durations follow a
+ * daily curve.
+ */
+class IncidentProperties {
+
+    private static final long DAY = 86_400;
+    private static final long STEP = 1800;
+    private static final long START = SpanSource.PRESENT - DAY - STEP;
+    private static final Selection RANGE = Selection.of("", START, START + DAY);
+
+    enum Planted {
+        NOTHING,
+        ERRORS,
+        SLOWER,
+        QUERIES,
+        SURGE
+    }
+
+    @Property(tries = 2, shrinking = ShrinkingMode.OFF)
+    void eachIsFoundWithItsStartAndEndAndQuietDataHasNone(@ForAll long seed) throws Exception {
+        Random random = new Random(seed);
+        for (Planted planted : Planted.values()) {
+            long from = START + 4 * STEP + random.nextLong(DAY - 9 * STEP);
+            long to = from + 3 * STEP + random.nextLong(12 * STEP);
+            SpanSource source = traffic(random, planted, from, to);
+            if (random.nextBoolean()) {
+                source.inBlocks(
+                        one ->
+                                TimeUnit.NANOSECONDS.toHours(
+                                                one.getScopeSpans(0)
+                                                        .getSpans(0)
+                                                        .getEndTimeUnixNano())
+                                        / 2);
+            }
+            List<Incident> incidents =
+                    source.ask(traces -> Incidents.find(traces, RANGE, STEP)).incidents();
+            if (planted == Planted.NOTHING) {
+                assertThat(incidents).isEmpty();
+                continue;
+            }
+            assertThat(incidents)
+                    .as("%s from %d to %d", planted, from, to)
+                    .singleElement()
+                    .satisfies(
+                            one -> {
+                                assertThat(one.kind())
+                                        .isEqualTo(
+                                                Map.of(
+                                                                Planted.ERRORS,
+                                                                "errors",
+                                                                Planted.SLOWER,
+                                                                "slower")
+                                                        .getOrDefault(planted, "more_calls"));
+                                assertThat(one.startUnixMs() / 1000).isCloseTo(from, within(STEP));
+                                assertThat(one.endUnixMs() / 1000)
+                                        .isCloseTo(Math.min(to, RANGE.endSeconds()), within(STEP));
+                                assertThat(one.ongoing() || to < RANGE.endSeconds()).isTrue();
+                                assertThat(
+                                                planted == Planted.SURGE
+                                                        || one.service().equals("stock"))
+                                        .isTrue();
+                                if (planted == Planted.ERRORS) {
+                                    assertThat(one.cause().message()).isEqualTo("sold out");
+                                    assertThat(one.inside()).isCloseTo(0.6, within(0.15));
+                                    assertThat(one.release().version()).isEqualTo("2");
+                                }
+                            });
+        }
+    }
+
+    private static SpanSource traffic(Random random, Planted planted, long from, long to) {
+        SpanSource source = new SpanSource();
+        for (long second = START - 6 * STEP; second < START + DAY; second += 60) {
+            double load = 1 + 0.6 * Math.sin(2 * Math.PI * (double) second / DAY);
+            Planted now = second >= from && second < to ? planted : Planted.NOTHING;
+            double requests = 2 * load * (now == Planted.SURGE ? 6 : 1);
+            for (int i = (int) (requests + random.nextDouble()); i > 0; i--) {
+                double millis = 10 * (0.8 + 0.2 * load) * Math.exp(0.3 * random.nextGaussian());
+                Call[] queries = new Call[now == Planted.QUERIES ? 12 : 1];
+                Arrays.fill(queries, client("stock", 2).named("SELECT").with("db.system", "mysql"));
+                String error =
+                        now == Planted.ERRORS && random.nextInt(10) < 6
+                                ? "sold out"
+                                : random.nextInt(100) == 0 ? "busy" : "";
+                Call stock =
+                        server("stock", now == Planted.SLOWER ? 8 * millis : millis, queries)
+                                .failing(error)
+                                .inVersion(planted == Planted.ERRORS && second >= from ? "2" : "1");
+                source.add(
+                        second,
+                        1,
+                        server(
+                                        "web",
+                                        millis,
+                                        client("web", 1, stock)
+                                                .failing(error.isEmpty() ? "" : "500"))
+                                .failing(error.isEmpty() ? "" : "500"));
+            }
+        }
+        return source;
+    }
+}
