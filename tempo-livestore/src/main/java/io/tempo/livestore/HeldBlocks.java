@@ -193,6 +193,23 @@ final class HeldBlocks {
         }
     }
 
+    /** The newest block that lacks its index, which stays as for a view; none if all have one. */
+    List<LocalBlock> takeUnindexed() {
+        lock.lock();
+        try {
+            for (LocalBlock block : held.reversed()) {
+                if (block.lacksIndex) {
+                    block.lacksIndex = false;
+                    block.views++;
+                    return List.of(block);
+                }
+            }
+            return List.of();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** A view has been closed. */
     void release(List<LocalBlock> shown) {
         lock.lock();

@@ -36,6 +36,9 @@ final class LocalBlock {
     /** When it was copied to object storage; null before. */
     volatile Instant copiedAt;
 
+    /** Whether its index was skipped under pressure, and nobody has begun to make it since. */
+    boolean lacksIndex;
+
     /** Views that show it. */
     int views;
 

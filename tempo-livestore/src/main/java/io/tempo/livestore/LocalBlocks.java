@@ -107,10 +107,12 @@ final class LocalBlocks implements AutoCloseable {
             block.add(new SortedTraces(segment.columns(), TraceLayout.of(segment.columns())));
             BlockMeta meta = block.finish();
             if (indexed) {
-                indexes.indexNewBlock(meta, settings.maxHeadMemoryBytes() / 2);
+                index(meta);
             }
             block.publish();
-            return new LocalBlock(store, meta, now, segment.log);
+            LocalBlock written = new LocalBlock(store, meta, now, segment.log);
+            written.lacksIndex = !indexed && IndexStore.isIndexedEarly(meta);
+            return written;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             try {
                 delete(tenant, segment.blockId);
@@ -119,6 +121,11 @@ final class LocalBlocks implements AutoCloseable {
             }
             throw e;
         }
+    }
+
+    /** Writes the index of a block; a failure is only logged. */
+    void index(BlockMeta meta) {
+        indexes.indexNewBlock(meta, settings.maxHeadMemoryBytes() / 2);
     }
 
     /** Describes the block of a segment. */

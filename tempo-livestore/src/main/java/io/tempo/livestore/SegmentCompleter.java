@@ -6,8 +6,10 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -25,6 +27,7 @@ final class SegmentCompleter {
     private final LocalBlocks blocks;
     private final TaskQueue tasks;
     private final Consumer<LiveTenant> whenDone;
+    private final AtomicBoolean isIndexing = new AtomicBoolean();
     private int running;
     private boolean closed;
 
@@ -44,13 +47,41 @@ final class SegmentCompleter {
 
     // ---- tasks ----
 
-    /** Queues the completion of all segments of a tenant that wait for no time to come. */
+    /** Queues the completion of all segments of a tenant that are due, and one skipped index. */
     void submitDue(LiveTenant tenant) {
         Instant now = context.clock().instant();
         for (Segment segment : tenant.cutSegments()) {
             if (segment.retry.claim(now)) {
                 tasks.submit(segment.isSmall(), () -> run(tenant, segment));
             }
+        }
+        if (!isUnderPressure(tenant) && isIndexing.compareAndSet(false, true)) {
+            List<LocalBlock> skipped = tenant.blocks().takeUnindexed();
+            if (skipped.isEmpty()) {
+                isIndexing.set(false);
+            } else {
+                tasks.submit(false, () -> index(tenant, skipped));
+            }
+        }
+    }
+
+    private boolean isUnderPressure(LiveTenant tenant) {
+        return context.memory().isInReserve() || tenant.isAheadOfWriters();
+    }
+
+    /** Makes up for indexes that were skipped, since each query scans these blocks. */
+    private void index(LiveTenant tenant, List<LocalBlock> skipped) {
+        try {
+            if (enter()) {
+                try {
+                    skipped.forEach(block -> blocks.index(block.meta()));
+                } finally {
+                    leave();
+                }
+            }
+        } finally {
+            tenant.blocks().release(skipped);
+            isIndexing.set(false);
         }
     }
 
@@ -145,8 +176,8 @@ final class SegmentCompleter {
     private LocalBlock complete(LiveTenant tenant, Segment segment) throws IOException {
         LocalBlock block = null;
         if (!segment.isEmpty()) {
-            // Ingest comes first: the block then gets its index when it is merged.
-            boolean indexed = !context.memory().isInReserve() && !tenant.isAheadOfWriters();
+            // Ingest comes first: the block then gets its index when the pressure has ended.
+            boolean indexed = !isUnderPressure(tenant);
             Instant now = context.clock().instant();
             block = blocks.write(tenant.id(), segment, tenant.dedicatedColumns(), indexed, now);
             context.metrics().completionSize.record(block.meta().size());

@@ -1,8 +1,9 @@
 package io.tempo.core.names;
 
-import java.util.HashMap;
-import java.util.Map;
-import java.util.function.UnaryOperator;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
+
 import java.util.regex.Pattern;
 
 /**
@@ -35,20 +36,19 @@ public final class Statements {
     private static final Pattern INSERTED =
             Pattern.compile("(?i)(?<=\\()[^()]{" + SHORT_LIST + ",}+(?=\\) ?values)");
 
+    /** Every block has the same thousands of statements. The keys have no values. */
+    private static final LoadingCache<String, String> NAMES =
+            CacheBuilder.newBuilder()
+                    .maximumWeight(4 << 20)
+                    .weigher((String text, String name) -> 150 + text.length() + name.length())
+                    .build(CacheLoader.from(Statements::shortened));
+
     private Statements() {}
 
-    /**
-     * A function from a statement to its name, or to "" if it is not SQL. It does most of its work
-     * only once for statements that differ in their values. Not thread-safe.
-     */
-    static UnaryOperator<String> namer() {
-        Map<String, String> names = new HashMap<>();
-        return statement -> {
-            String text = statement.substring(0, Math.min(statement.length(), MAX_READ));
-            return isSql(text)
-                    ? names.computeIfAbsent(withoutValues(text), Statements::shortened)
-                    : "";
-        };
+    /** The name of a statement; "" if it is not SQL. */
+    static String nameOf(String statement) {
+        String text = statement.substring(0, Math.min(statement.length(), MAX_READ));
+        return isSql(text) ? NAMES.getUnchecked(withoutValues(text)) : "";
     }
 
     static boolean isSql(String statement) {
