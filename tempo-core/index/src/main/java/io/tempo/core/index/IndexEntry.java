@@ -13,7 +13,7 @@ import java.util.UUID;
  *
  * @param size in bytes
  * @param blocks the blocks that it describes; none for a day file that cannot be read
- * @param isOutdated whether it is usable but should be made again; known only to a survey
+ * @param isOutdated whether it should be made again; known only to a survey
  */
 public record IndexEntry(String key, long size, List<UUID> blocks, boolean isOutdated) {
     private static final int DAY_LENGTH = "2026-01-31".length();

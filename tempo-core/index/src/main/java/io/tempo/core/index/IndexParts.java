@@ -45,7 +45,7 @@ final class IndexParts {
 
     /** Whether the index of a block has the current versions of its parts. */
     static boolean areCurrentIn(IndexFile index) throws IOException {
-        return SamplePart.isIn(index) && FlatTablePart.isCurrentIn(index);
+        return SamplePart.isIn(index);
     }
 
     /** Writes the index of a block; returns its size. Reads one row group at a time. */

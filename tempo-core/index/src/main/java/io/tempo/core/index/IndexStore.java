@@ -11,7 +11,6 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexVersionException;
 import io.tempo.core.index.file.Weighed;
-import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.BlockPart;
@@ -68,9 +67,6 @@ public final class IndexStore {
     private static final String DAY_SUFFIX = ".idx";
     private static final Duration CATALOG_LIFETIME = Duration.ofSeconds(15);
     private static final int CONCURRENT_READS = 16;
-
-    /** An older index of a smaller block is whole, and a scan of that block is short. */
-    private static final long LEAST_REINDEXED_BYTES = 8 << 20;
 
     /** A smaller block is scanned about as fast as its index is read. */
     public static final long LEAST_EARLY_BYTES = 1 << 20;
@@ -214,7 +210,8 @@ public final class IndexStore {
     /**
      * Merges the indexes of blocks into a new day file. The result names the blocks that are in it.
      * Left out are those without a usable index, and the last ones if the memory does not suffice.
-     * A block's index that proves to be damaged or stale is deleted, so that it is made again.
+     * A block's index that proves to be damaged, stale or of an earlier version is deleted, so that
+     * it is made again.
      *
      * @throws IOException if the store fails
      */
@@ -287,6 +284,9 @@ public final class IndexStore {
             opened.put(meta.blockId(), file);
         } catch (NoSuchObjectException | IndexVersionException e) {
             log.debug("block {} is left out of its day file: {}", meta.blockId(), e.getMessage());
+            if (e instanceof IndexVersionException version && version.isEarlier()) {
+                objects.purge(key);
+            }
         } catch (DamagedIndexException e) {
             discard(e);
         }
@@ -343,7 +343,7 @@ public final class IndexStore {
                                                         object.key(),
                                                         object.size(),
                                                         List.of(block))));
-            } else if (object.size() >= LEAST_REINDEXED_BYTES) {
+            } else if (object.size() >= LEAST_EARLY_BYTES) {
                 BlockStore.blockOf(object.key()).ifPresent(large::add);
             }
         }
@@ -370,6 +370,8 @@ public final class IndexStore {
                     index.size(),
                     index.blocks(),
                     !IndexParts.areCurrentIn(open(index)));
+        } catch (IndexVersionException e) {
+            return new IndexEntry(index.key(), index.size(), index.blocks(), e.isEarlier());
         } catch (IOException e) {
             log.debug("{} is checked at the next survey: {}", index.key(), e.getMessage());
             return index;
@@ -381,10 +383,7 @@ public final class IndexStore {
         try {
             IndexFile file = open(unread);
             List<UUID> members = file.members().stream().map(Member::block).toList();
-            found.add(
-                    Omissions.isCut(file)
-                            ? unread
-                            : new IndexEntry(object.key(), object.size(), members));
+            found.add(new IndexEntry(object.key(), object.size(), members));
         } catch (NoSuchObjectException e) {
             log.debug("{} was deleted while it was listed", object.key());
         } catch (DamagedIndexException | IndexVersionException e) {

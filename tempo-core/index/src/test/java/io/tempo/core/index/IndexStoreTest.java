@@ -161,7 +161,6 @@ final class IndexStoreTest {
                                 file,
                                 Conditions.of(TraceQl.parse("{ .id = `1-1` && name = `a` }"))))
                 .containsOnlyKeys("span.id");
-        assertThat(Omissions.isCut(file)).as("making it again would not help").isFalse();
     }
 
     @Test

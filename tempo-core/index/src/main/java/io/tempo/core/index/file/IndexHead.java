@@ -19,7 +19,7 @@ record IndexHead(List<Member> members, Map<String, List<IndexPage>> parts) {
     /** The last bytes of a file: length and checksum of the head, version, magic number. */
     static final int TRAILER_BYTES = 4 * Integer.BYTES;
 
-    static final int VERSION = 1;
+    static final int VERSION = 2;
 
     /** The bytes {@code TIDX}. */
     static final int MAGIC = 0x58444954;

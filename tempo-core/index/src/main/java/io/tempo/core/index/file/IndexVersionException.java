@@ -6,7 +6,15 @@ import java.io.IOException;
 public final class IndexVersionException extends IOException {
     private static final long serialVersionUID = 1L;
 
+    private final int version;
+
     IndexVersionException(String key, int version) {
         super("index file " + key + " has version " + version + ", expected " + IndexHead.VERSION);
+        this.version = version;
+    }
+
+    /** Whether the file is to be made again. That of a later release is left to that release. */
+    public boolean isEarlier() {
+        return version < IndexHead.VERSION;
     }
 }

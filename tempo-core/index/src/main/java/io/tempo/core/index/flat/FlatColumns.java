@@ -29,9 +29,6 @@ final class FlatColumns {
     /** The number of the span's resource, which is its code in all attributes of resources. */
     static final String RESOURCE = "resource";
 
-    /** Computed, so the name has the version of its rules. Tables of 0.5 lack it. */
-    static final String OUTCOME = "outcome.1";
-
     static final long SECOND_NANOS = 1_000_000_000L;
 
     /** The intrinsic fields that have a dictionary. */
@@ -48,7 +45,7 @@ final class FlatColumns {
                     StringField.SPAN_TRACE_STATE,
                     "traceState",
                     StringField.SPAN_OUTCOME,
-                    OUTCOME,
+                    "outcome",
                     NumberField.SPAN_NESTED_SET_PARENT,
                     "nestedSetParent");
 

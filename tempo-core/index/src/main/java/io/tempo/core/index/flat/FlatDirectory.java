@@ -36,9 +36,7 @@ record FlatDirectory(
 
     /** Whether the table knows a column's values, be it that no span has any. */
     boolean covers(String name) {
-        return columns.containsKey(name)
-                ? !columns.get(name).isEmpty()
-                : isComplete && !name.equals(FlatColumns.OUTCOME);
+        return columns.containsKey(name) ? !columns.get(name).isEmpty() : isComplete;
     }
 
     /** Whether a column is stored. */

@@ -4,6 +4,7 @@ import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.names.Operations;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression;
@@ -30,12 +31,14 @@ public final class FlatQuery {
     private final Map<String, TableColumn> spanAttributes = new HashMap<>();
     private final Optional<TimeAxis> axis;
     private final boolean comparesAttributes;
+    private final boolean namesOperations;
 
     private FlatQuery(
             List<QueryPlan> plans, List<TableColumn> columns, Optional<MetricsPlan> metrics) {
         this.filter = RowFilter.of(plans, metrics.flatMap(MetricsPlan::measuredAttribute));
         this.axis = metrics.map(plan -> plan.request().axis());
         this.comparesAttributes = metrics.filter(MetricsPlan::comparesAttributes).isPresent();
+        this.namesOperations = columns.containsAll(Operations.COLUMNS);
         if (comparesAttributes) {
             Collections.addAll(
                     traceColumns,
@@ -101,6 +104,11 @@ public final class FlatQuery {
     /** Whether it needs all fields that the table has. */
     boolean comparesAttributes() {
         return comparesAttributes;
+    }
+
+    /** Whether it may read {@code span:operation}. */
+    boolean namesOperations() {
+        return namesOperations;
     }
 
     RowFilter filter() {

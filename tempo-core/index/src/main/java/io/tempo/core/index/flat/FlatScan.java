@@ -7,6 +7,8 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.model.ValueType;
+import io.tempo.core.names.Operations;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.traceql.engine.WindowOverlap;
 import io.tempo.core.traceql.metrics.FlatComparison;
@@ -120,9 +122,27 @@ public final class FlatScan {
                                                 || (directory.has(FlatColumns.POSITION)
                                                         && query.substitute(name).isPresent()))
                 ? Optional.of(
-                        new FlatScan(
-                                query, rowGroup, directory, new FlatPages(file, directory, gate)))
+                                new FlatScan(
+                                        query,
+                                        rowGroup,
+                                        directory,
+                                        new FlatPages(file, directory, gate)))
+                        .filter(scan -> !scan.needsTraces())
                 : Optional.empty();
+    }
+
+    /** The operation of a span that is named like {@code GET} may depend on the spans below it. */
+    private boolean needsTraces() {
+        if (!query.namesOperations()) {
+            return false;
+        }
+        TraceTable.AttributeColumn sent =
+                pages.dictionary(FlatColumns.INTRINSICS.get(TraceTable.StringField.SPAN_NAME))
+                        .values();
+        return IntStream.range(0, sent.types().length)
+                .filter(code -> sent.types()[code] == ValueType.STRING)
+                .mapToObj(code -> sent.strings().text((int) sent.values()[code]))
+                .anyMatch(Operations::isOnlyMethod);
     }
 
     /**

@@ -24,18 +24,9 @@ public final class FlatTablePart implements IndexPart {
     /** Added to that share, so that small blocks have a table too. */
     private static final int LEAST_BYTES = 16 << 10;
 
-    /** Whether the index of a block was made by a version that writes flat tables. */
-    public static boolean isIn(IndexFile file) {
+    /** Whether the file has flat tables, which a day file does not. */
+    static boolean isIn(IndexFile file) {
         return file.pageCount(DIRECTORIES) == file.rowGroups();
-    }
-
-    /** Whether the index of a block has flat tables with the outcomes of this version. */
-    public static boolean isCurrentIn(IndexFile file) throws IOException {
-        return isIn(file)
-                && (file.rowGroups() == 0
-                        || FlatDirectory.decode(file.page(DIRECTORIES, 0), file.size())
-                                .columns()
-                                .containsKey(FlatColumns.OUTCOME));
     }
 
     @Override

@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The span of a group that would be the exemplar of a quarter of an hour.
+ * The span of a group that would be the exemplar of one of its {@link Periods}.
  *
  * @param place its number among the spans of its trace, in stored order
  */
@@ -33,17 +33,20 @@ record Candidate(
         return ExemplarSlots.priority(trace);
     }
 
+    Candidate in(int otherGroup) {
+        return new Candidate(otherGroup, trace, startNanos, place, durationNanos, nestedSetParent);
+    }
+
     static long quarter(long startNanos) {
         return (startNanos - 1) / ExemplarSlots.QUARTER_NANOS;
     }
 
     /** One trace mostly wins in all its groups; in this order its id is written once. */
-    static byte[] encode(List<Candidate> candidates) {
+    static void encode(List<Candidate> candidates, PageOutput out) {
         List<Candidate> sorted = new ArrayList<>(candidates);
         sorted.sort(
                 Comparator.comparingLong((Candidate c) -> quarter(c.startNanos))
                         .thenComparing(BEST_FIRST));
-        PageOutput out = new PageOutput();
         TraceId trace = null;
         long start = 0;
         for (Candidate candidate : sorted) {
@@ -60,7 +63,6 @@ record Candidate(
             out.writeVarint(candidate.durationNanos);
             out.writeZigzag(candidate.nestedSetParent);
         }
-        return out.toByteArray();
     }
 
     /** Decodes the candidates of a tier, whose groups are numbered from one to before another. */

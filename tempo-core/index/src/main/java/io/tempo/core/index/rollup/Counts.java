@@ -45,6 +45,12 @@ final class Counts {
         }
     }
 
+    void add(Counts other) {
+        for (int i = 0; i < other.size; i++) {
+            add(other.cell(i), other.bin(i), other.count(i));
+        }
+    }
+
     void sort() {
         Arrays.sort(entries, 0, size);
     }

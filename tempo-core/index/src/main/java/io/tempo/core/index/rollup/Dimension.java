@@ -3,7 +3,7 @@ package io.tempo.core.index.rollup;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.traceql.FieldExpression;
-import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.TraceQl;
@@ -22,16 +22,13 @@ record Dimension(Type type, FieldExpression expression, String text) {
     static final Dimension KIND = of(Type.CODE, "kind");
     static final Dimension STATUS = of(Type.CODE, "status");
     static final Dimension OUTCOME = of(Type.TEXT, "span:outcome");
-    static final Dimension TRACE_OUTCOME = of(Type.TEXT, "trace:outcome");
-    static final Dimension CALL_TARGET = of(Type.TEXT, "span:callTarget");
+    static final Dimension FULL_SERVICE = of(Type.TEXT, "span:service");
     static final Dimension ROOT = of(Type.CONDITION, "nestedSetParent < 0");
 
     /** What the value of a dimension is. */
     enum Type {
         /** A field with a string, or none. */
         TEXT,
-        /** An attribute with an integer from 0 to 2^31 - 1, stored plus one; 0 for none. */
-        INTEGER,
         /** The kind or the status of a span, stored as its enum value in OTLP. */
         CODE,
         /** 1 if the span meets a condition, else 0. */
@@ -53,10 +50,6 @@ record Dimension(Type type, FieldExpression expression, String text) {
         return ((SpansetFilter) pipeline.stages().getFirst()).expression();
     }
 
-    boolean isField() {
-        return expression instanceof Field;
-    }
-
     /** The column of a {@link Type#CODE}. */
     NumberField codes() {
         return equals(KIND) ? NumberField.SPAN_KIND : NumberField.SPAN_STATUS;
@@ -69,8 +62,13 @@ record Dimension(Type type, FieldExpression expression, String text) {
                 : equals(OUTCOME) ? Optional.of(StringField.SPAN_OUTCOME) : Optional.empty();
     }
 
-    /** The key of the span attribute that stands for it in a table of groups. */
+    /** What a group has in place of a value if its tier has dropped this dimension. */
+    Object blank() {
+        return type == Type.TEXT ? "" : (Object) 0L;
+    }
+
+    /** The key of the attribute that stands for it in a table of groups. */
     String key() {
-        return type + " " + text;
+        return expression instanceof Attribute attribute ? attribute.name() : type + " " + text;
     }
 }

@@ -9,6 +9,7 @@ import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.rows.RowTable;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 
 import java.io.IOException;
 import java.util.Arrays;
@@ -22,6 +23,7 @@ final class Groups {
 
     private final View view;
     private final int[] tierStart;
+    private final int[] dropped;
     private final ByteStrings texts;
 
     /** By dimension, then by group. A text is its id plus one, and 0 where there is none. */
@@ -29,20 +31,21 @@ final class Groups {
 
     private final RowTable table;
 
-    private Groups(View view, int[] tierStart, ByteStrings texts, long[][] values) {
+    private Groups(View view, int[] tierStart, int[] dropped, ByteStrings texts, long[][] values) {
         this.view = view;
         this.tierStart = tierStart;
+        this.dropped = dropped;
         this.texts = texts;
         this.values = values;
         this.table = new RowTable(tierStart[view.tiers()], List.of());
         for (int d = 0; d < values.length; d++) {
-            put(table, view.dimensions.get(d), view.dimensions.get(d).key(), values[d]);
+            put(table, view.dimensions.get(d), values[d]);
         }
     }
 
-    /** Earlier versions stored only the first dimensions of a view. */
-    int dimensionCount() {
-        return values.length;
+    /** The dimensions that a tier has dropped, as {@link View#bit}s. */
+    int dropped(int tier) {
+        return dropped[tier];
     }
 
     /** The first group of a tier; after the last tier, the number of groups. */
@@ -50,7 +53,7 @@ final class Groups {
         return tierStart[tier];
     }
 
-    /** One row for each group; attributes and conditions have their {@link Dimension#key}. */
+    /** One row for each group; conditions are attributes with their {@link Dimension#key}. */
     TraceTable table() {
         return table;
     }
@@ -60,10 +63,10 @@ final class Groups {
         RowTable rows = new RowTable(spans.size(), spans.stream().map(Candidate::trace).toList());
         for (int d = 0; d < values.length; d++) {
             long[] column = values[d];
-            if (view.dimensions.get(d).isField()) {
-                long[] picked = spans.stream().mapToLong(span -> column[span.group()]).toArray();
-                put(rows, view.dimensions.get(d), TraceTable.SERVICE_NAME, picked);
-            }
+            put(
+                    rows,
+                    view.dimensions.get(d),
+                    spans.stream().mapToLong(span -> column[span.group()]).toArray());
         }
         rows.numbers.put(
                 NumberField.SPAN_START, spans.stream().mapToLong(Candidate::startNanos).toArray());
@@ -76,27 +79,30 @@ final class Groups {
         return rows;
     }
 
-    private void put(RowTable rows, Dimension dimension, String key, long[] column) {
+    private void put(RowTable rows, Dimension dimension, long[] column) {
         if (dimension.type() == Dimension.Type.CODE) {
             rows.numbers.put(dimension.codes(), column);
-        } else if (dimension.texts().isPresent()) {
+        } else if (dimension.expression() instanceof IntrinsicField field) {
             int[] ids = Arrays.stream(column).mapToInt(id -> (int) id - 1).toArray();
-            rows.strings.put(dimension.texts().orElseThrow(), new StringColumn(ids, texts));
+            StringColumn strings = new StringColumn(ids, texts);
+            dimension
+                    .texts()
+                    .ifPresentOrElse(
+                            stored -> rows.strings.put(stored, strings),
+                            () -> rows.computed().put(field.intrinsic(), strings));
         } else {
             byte[] types = new byte[column.length];
             long[] bits = column.clone();
             for (int row = 0; row < types.length; row++) {
-                if (!dimension.isField()) {
+                if (dimension.type() != Dimension.Type.TEXT) {
                     types[row] = ValueType.BOOL;
                 } else if (column[row] > 0) {
-                    types[row] =
-                            dimension.type() == Dimension.Type.TEXT
-                                    ? ValueType.STRING
-                                    : ValueType.INT;
+                    types[row] = ValueType.STRING;
                     bits[row]--;
                 }
             }
-            rows.attributes.put(key, new AttributeColumn(types, bits, texts, new long[0]));
+            rows.attributes.put(
+                    dimension.key(), new AttributeColumn(types, bits, texts, new long[0]));
         }
     }
 
@@ -104,20 +110,17 @@ final class Groups {
         return texts.memoryBytes() + table.spanCount() * (4 + 17L * values.length);
     }
 
-    /**
-     * Writes groups.
-     *
-     * @param tiers for each group of each tier, a String or null for each text and a Long for each
-     *     other dimension
-     */
-    static void write(int dimensions, List<List<List<Object>>> tiers, PageOutput out) {
-        out.writeVarint(dimensions);
-        tiers.forEach(groups -> out.writeVarint(groups.size()));
+    static void write(int dimensions, List<TierBuilder> tiers, PageOutput out) {
+        out.writeVarint(1);
+        for (TierBuilder tier : tiers) {
+            out.writeVarint(tier.groups().size());
+            out.writeVarint(tier.dropped());
+        }
         Map<String, Integer> ids = new LinkedHashMap<>();
         PageOutput columns = new PageOutput();
         for (int d = 0; d < dimensions; d++) {
-            for (List<List<Object>> groups : tiers) {
-                for (List<Object> group : groups) {
+            for (TierBuilder tier : tiers) {
+                for (List<Object> group : tier.groups()) {
                     columns.writeZigzag(
                             switch (group.get(d)) {
                                 case null -> 0;
@@ -132,22 +135,24 @@ final class Groups {
         out.writeRaw(columns.toByteArray());
     }
 
-    /** Reads the groups of all views; a view that was left out has 0 dimensions. */
+    /** Reads the groups of all views; a view that was left out has only a 0. */
     static Map<View, Groups> readAll(PageInput in) throws IOException {
         Map<View, Groups> all = new EnumMap<>(View.class);
         for (View view : View.values()) {
-            int dimensions = in.readVarint(view.dimensions.size());
-            if (dimensions > 0) {
-                all.put(view, read(view, dimensions, in));
+            if (in.readVarint(1) == 1) {
+                all.put(view, read(view, in));
             }
         }
         return all;
     }
 
-    private static Groups read(View view, int dimensions, PageInput in) throws IOException {
+    private static Groups read(View view, PageInput in) throws IOException {
+        int dimensions = view.dimensions.size();
+        int[] dropped = new int[view.tiers()];
         int[] tierStart = new int[view.tiers() + 1];
         for (int tier = 0; tier < view.tiers(); tier++) {
             tierStart[tier + 1] = tierStart[tier] + in.readCount();
+            dropped[tier] = in.readVarint((1 << dimensions) - 1);
         }
         byte[][] texts = new byte[in.readCount()][];
         for (int i = 0; i < texts.length; i++) {
@@ -156,7 +161,7 @@ final class Groups {
         long[][] values = new long[dimensions][tierStart[view.tiers()]];
         for (int d = 0; d < dimensions; d++) {
             Dimension dimension = view.dimensions.get(d);
-            int least = dimension.texts().isPresent() ? 1 : 0;
+            int least = dimension.expression() instanceof IntrinsicField ? 1 : 0;
             for (int group = 0; group < values[d].length; group++) {
                 long value = in.readZigzag();
                 if (dimension.type() == Dimension.Type.TEXT
@@ -166,6 +171,6 @@ final class Groups {
                 values[d][group] = value;
             }
         }
-        return new Groups(view, tierStart, ByteStrings.copyOf(texts), values);
+        return new Groups(view, tierStart, dropped, ByteStrings.copyOf(texts), values);
     }
 }

@@ -6,12 +6,14 @@ import java.util.List;
  * A resolution at which spans are counted. Cell {@code c} has the spans that start after {@code c}
  * times its length, up to and including the next multiple, as a step of a query does.
  *
- * <p>Cells of 150 s fit the steps of the web UI, which are multiples of 300 s, and those of
- * Grafana's Traces Drilldown for whole days, which are multiples of 1,350 or 3,600 s.
+ * <p>Cells of 30 s fit the steps of the web UI from half an hour on. Those of 150 s fit its steps
+ * for longer ranges, which are multiples of 300 s, and those of Grafana's Traces Drilldown for
+ * whole days, which are multiples of 1,350 or 3,600 s.
  */
 enum Layer {
     SECOND_SKETCHES(1, Precision.SKETCH),
     SECOND_COUNTS(1, Precision.NONE),
+    HALF_MINUTE_SKETCHES(30, Precision.SKETCH),
     STEP_SKETCHES(150, Precision.SKETCH),
     STEP_HISTOGRAMS(150, Precision.POWERS_OF_TWO),
     STEP_COUNTS(150, Precision.NONE),
@@ -41,7 +43,8 @@ enum Layer {
     /** The layers that take this one's place when it grows too large to be built. */
     List<Layer> substitutes() {
         return switch (this) {
-            case SECOND_SKETCHES -> List.of(STEP_SKETCHES);
+            case SECOND_SKETCHES -> List.of(HALF_MINUTE_SKETCHES, SECOND_COUNTS);
+            case HALF_MINUTE_SKETCHES -> List.of(STEP_SKETCHES);
             case STEP_SKETCHES -> List.of(HOUR_SKETCHES, STEP_HISTOGRAMS);
             case STEP_HISTOGRAMS -> List.of(STEP_COUNTS);
             case SECOND_COUNTS, STEP_COUNTS, HOUR_SKETCHES, HOUR_HISTOGRAMS -> List.of();

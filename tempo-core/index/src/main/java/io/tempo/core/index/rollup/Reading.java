@@ -51,11 +51,14 @@ final class Reading {
     static Optional<Reading> plan(
             ViewQuery query, TimeAxis axis, IndexFile file, int member, Directory directory) {
         Groups groups = directory.views().get(query.view());
-        if (groups == null || groups.dimensionCount() < query.dimensionCount()) {
+        if (groups == null) {
             return Optional.empty();
         }
         Reading reading = new Reading(query, axis, directory.timeline(), groups);
         for (int tier = 0; tier < query.view().tiers(); tier++) {
+            if (reading.lacksDimension(tier)) {
+                return Optional.empty();
+            }
             if (!reading.selected.any(groups.start(tier), groups.start(tier + 1))) {
                 continue;
             }
@@ -66,6 +69,15 @@ final class Reading {
             }
         }
         return Optional.of(reading);
+    }
+
+    /** Whether a tier may have matching spans, and has dropped a dimension that the query reads. */
+    private boolean lacksDimension(int tier) {
+        int unknown = groups.dropped(tier) & query.dimensions();
+        return unknown != 0
+                && Filters.evaluate(query.filterWithout(unknown), groups.table())
+                        .candidates()
+                        .any(groups.start(tier), groups.start(tier + 1));
     }
 
     /** The sections that each have what the function adds up, in cells that fit the axis. */
@@ -108,7 +120,7 @@ final class Reading {
      * Finds the block's best span in each slot of exemplars.
      *
      * @return false if the axis ends within a quarter of an hour whose best span is too late, or if
-     *     slots are shorter than that and too many would stay empty
+     *     slots are much shorter than the {@link Periods} and too many would stay empty
      */
     boolean chooseExemplars(Map<Integer, ByteBuffer> pages) throws IOException {
         ExemplarSlots slots = query.exemplars();
@@ -116,12 +128,15 @@ final class Reading {
         long end = axis.endNanos();
         long lastQuarter = Candidate.quarter(end);
         boolean inLastQuarter = timeline.overlaps(lastQuarter * ExemplarSlots.QUARTER_NANOS, end);
+        long periodNanos = 0;
         boolean histogram = query.precision().equals(Optional.of(Precision.POWERS_OF_TWO));
         for (Map.Entry<Section, Integer> entry : needed.entrySet()) {
             if (!(entry.getKey() instanceof Section.OfExemplars(View _, int tier))) {
                 continue;
             }
             PageInput in = new PageInput(pages.get(entry.getValue()));
+            periodNanos =
+                    Math.max(periodNanos, in.readVarint(Integer.MAX_VALUE) * Layer.SECOND_NANOS);
             for (Candidate span :
                     Candidate.decode(in, groups.start(tier), groups.start(tier + 1))) {
                 if (!selected.get(span.group()) || (histogram && span.durationNanos() < 2)) {
@@ -144,7 +159,7 @@ final class Reading {
         exemplars = new ArrayList<>(Arrays.asList(best));
         exemplars.removeIf(Objects::isNull);
         return slots.isAligned()
-                || needed.isEmpty()
+                || periodNanos <= MIN_SLOT_PART * slots.lengthNanos()
                 || MIN_SLOT_PART * exemplars.size() >= slots.count(timeline::overlaps);
     }
 

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Builds the rollup of one block. What does not fit is left out: a view with too many groups, and
- * sections beyond the size budget. For one thread.
+ * Builds the rollup of one block. What does not fit is left out: dimensions with too many values,
+ * and sections beyond the size budget. For one thread.
  */
 final class RollupBuilder implements IndexPart.Builder {
 
@@ -26,14 +26,16 @@ final class RollupBuilder implements IndexPart.Builder {
     private static final int LEAST_BYTES = 32 << 10;
 
     private static final int BLOCK_BYTES_PER_GROUP = 4000;
+    private static final int BLOCK_BYTES_PER_EXEMPLAR = 20_000;
     private static final int LEAST_GROUPS = 1000;
     private static final int MAX_GROUPS = 30_000;
     private static final int GROUP_BYTES = 500;
 
-    /** Six tiers each have a buffer and layers, three of them exemplars; few fill all of that. */
+    /** The tiers each have a buffer and layers, three of them exemplars; few fill all of that. */
     private static final int MEMORY_SHARES = 16;
 
     private static final long MAX_TIER_BYTES = 8 << 20;
+    private static final long MAX_PAGE_BYTES = 12 << 20;
 
     /** A layer is stored beside a finer one only if it is this many times smaller. */
     private static final int LEAST_GAIN = 3;
@@ -51,9 +53,10 @@ final class RollupBuilder implements IndexPart.Builder {
                         block.meta().size() / BLOCK_BYTES_PER_GROUP, memoryBytes / 4 / GROUP_BYTES);
         Counts.Coarsener coarsener = new Counts.Coarsener();
         int maxGroups = Math.clamp(affordable, LEAST_GROUPS, MAX_GROUPS);
+        long maxShortCells = block.meta().size() / BLOCK_BYTES_PER_EXEMPLAR;
         long tierBytes = Math.min(MAX_TIER_BYTES, memoryBytes / MEMORY_SHARES);
-        for (View view : List.of(View.TRACES, View.CALLS, View.OPERATIONS)) {
-            views.put(view, new ViewBuilder(view, maxGroups, tierBytes, coarsener));
+        for (View view : View.values()) {
+            views.put(view, new ViewBuilder(view, maxGroups, maxShortCells, tierBytes, coarsener));
         }
     }
 
@@ -98,7 +101,7 @@ final class RollupBuilder implements IndexPart.Builder {
 
     /** Keeps the pages that fit the budget, without those that others make unnecessary. */
     private void keep(List<Section> sections) throws IOException {
-        long maxPageBytes = Math.min(MAX_TIER_BYTES, maxBytes - bytes(kept));
+        long maxPageBytes = Math.min(MAX_PAGE_BYTES, maxBytes - bytes(kept));
         Map<Section, byte[]> pages = new HashMap<>(kept);
         for (ViewBuilder view : views.values()) {
             pages.putAll(view.pages(sections, maxPageBytes));

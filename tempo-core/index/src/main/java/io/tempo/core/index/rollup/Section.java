@@ -1,5 +1,6 @@
 package io.tempo.core.index.rollup;
 
+import static io.tempo.core.index.rollup.Layer.HALF_MINUTE_SKETCHES;
 import static io.tempo.core.index.rollup.Layer.HOUR_SKETCHES;
 import static io.tempo.core.index.rollup.Layer.SECOND_COUNTS;
 import static io.tempo.core.index.rollup.Layer.SECOND_SKETCHES;
@@ -7,8 +8,8 @@ import static io.tempo.core.index.rollup.Layer.STEP_COUNTS;
 import static io.tempo.core.index.rollup.Layer.STEP_HISTOGRAMS;
 import static io.tempo.core.index.rollup.Layer.STEP_SKETCHES;
 import static io.tempo.core.index.rollup.View.CALLS;
-import static io.tempo.core.index.rollup.View.EXTERNAL_CALLS;
 import static io.tempo.core.index.rollup.View.INNER;
+import static io.tempo.core.index.rollup.View.LINKS;
 import static io.tempo.core.index.rollup.View.OPERATIONS;
 import static io.tempo.core.index.rollup.View.REQUESTS;
 import static io.tempo.core.index.rollup.View.ROOTS;
@@ -57,6 +58,7 @@ sealed interface Section {
         add(all, OPERATIONS, ROOTS, SECOND_SKETCHES, SECOND_COUNTS, STEP_SKETCHES);
         add(all, OPERATIONS, ROOTS, HOUR_SKETCHES, STEP_HISTOGRAMS, STEP_COUNTS);
         all.add(new OfExemplars(OPERATIONS, ROOTS));
+        add(all, LINKS, 0, SECOND_COUNTS, STEP_COUNTS);
         add(all, OPERATIONS, REQUESTS, STEP_COUNTS);
         add(all, OPERATIONS, INNER, STEP_COUNTS);
         all.add(new OfExemplars(OPERATIONS, REQUESTS));
@@ -65,8 +67,7 @@ sealed interface Section {
             add(all, OPERATIONS, REQUESTS, layer);
             add(all, OPERATIONS, INNER, layer);
         }
-        add(all, EXTERNAL_CALLS, 0, STEP_COUNTS, HOUR_SKETCHES);
-        add(all, CALLS, 0, STEP_COUNTS, HOUR_SKETCHES);
+        add(all, CALLS, 0, HOUR_SKETCHES);
         for (int tier = ROOTS; tier <= INNER; tier++) {
             all.add(new OfTotals(OPERATIONS, tier));
         }
@@ -76,12 +77,12 @@ sealed interface Section {
     private static List<Section> fine() {
         List<Section> all = new ArrayList<>();
         add(all, TRACES, 0, SECOND_COUNTS, HOUR_SKETCHES);
-        for (Layer layer : List.of(SECOND_COUNTS, STEP_SKETCHES, SECOND_SKETCHES)) {
-            add(all, OPERATIONS, REQUESTS, layer);
-            add(all, OPERATIONS, INNER, layer);
-        }
-        add(all, EXTERNAL_CALLS, 0, SECOND_SKETCHES);
+        add(all, OPERATIONS, REQUESTS, SECOND_COUNTS);
+        add(all, OPERATIONS, INNER, SECOND_COUNTS);
         add(all, CALLS, 0, SECOND_SKETCHES);
+        add(all, OPERATIONS, REQUESTS, SECOND_SKETCHES, HALF_MINUTE_SKETCHES, STEP_SKETCHES);
+        add(all, OPERATIONS, ROOTS, HALF_MINUTE_SKETCHES);
+        add(all, OPERATIONS, INNER, STEP_SKETCHES, HALF_MINUTE_SKETCHES, SECOND_SKETCHES);
         for (int tier = ROOTS; tier <= INNER; tier++) {
             add(all, OPERATIONS, tier, Layer.HOUR_HISTOGRAMS);
         }

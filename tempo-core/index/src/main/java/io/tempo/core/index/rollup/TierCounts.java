@@ -4,6 +4,7 @@ import io.tempo.core.index.file.PageOutput;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -20,9 +21,10 @@ final class TierCounts {
 
     private static final int RUN_BYTES = 24;
 
+    private final long maxBufferBytes;
     private final long maxBytes;
     private final Counts.Coarsener coarsener;
-    private final List<Counts> buffers = new ArrayList<>();
+    private List<Counts> buffers = new ArrayList<>();
     private long bufferedBytes;
     private boolean hasSpilled;
     private List<Runs> kept = List.of(new Runs(Layer.SECOND_SKETCHES));
@@ -37,12 +39,16 @@ final class TierCounts {
             this.layer = layer;
         }
 
-        void add(int group, Counts sorted, Layer itsLayer) {
+        List<byte[]> of(int group) {
             while (byGroup.size() <= group) {
                 byGroup.add(new ArrayList<>(1));
             }
+            return byGroup.get(group);
+        }
+
+        void add(int group, Counts sorted, Layer itsLayer) {
             byte[] run = coarsener.convert(sorted, itsLayer, layer).encode();
-            byGroup.get(group).add(run);
+            of(group).add(run);
             bytes += run.length + RUN_BYTES;
         }
 
@@ -70,9 +76,10 @@ final class TierCounts {
     /**
      * No spans yet.
      *
-     * @param maxBytes of the buffer, and of each layer
+     * @param maxBytes of each layer
      */
-    TierCounts(long maxBytes, Counts.Coarsener coarsener) {
+    TierCounts(long maxBufferBytes, long maxBytes, Counts.Coarsener coarsener) {
+        this.maxBufferBytes = maxBufferBytes;
         this.maxBytes = maxBytes;
         this.coarsener = coarsener;
     }
@@ -88,8 +95,29 @@ final class TierCounts {
         buffers.get(group)
                 .add((startNanos - 1) / Layer.SECOND_NANOS, Precision.bin(durationNanos), 1);
         bufferedBytes += SPAN_BYTES;
-        if (bufferedBytes > maxBytes) {
+        if (bufferedBytes > maxBufferBytes) {
             spill();
+        }
+    }
+
+    /** Merges groups: each gets a new number, and those with the same are one. */
+    void renumber(int[] numbers, int groups) {
+        List<Counts> merged = new ArrayList<>(Collections.nCopies(groups, null));
+        for (int group = 0; group < buffers.size(); group++) {
+            Counts buffer = buffers.get(group);
+            if (merged.get(numbers[group]) == null) {
+                merged.set(numbers[group], buffer);
+            } else if (buffer != null) {
+                merged.get(numbers[group]).add(buffer);
+            }
+        }
+        buffers = merged;
+        for (Runs runs : kept) {
+            List<List<byte[]>> before = List.copyOf(runs.byGroup);
+            runs.byGroup.clear();
+            for (int group = 0; group < before.size(); group++) {
+                runs.of(numbers[group]).addAll(before.get(group));
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tempo.core.index.rollup;
 
+import static io.tempo.core.index.rollup.Dimension.FULL_SERVICE;
 import static io.tempo.core.index.rollup.Dimension.KIND;
 import static io.tempo.core.index.rollup.Dimension.NAME;
 import static io.tempo.core.index.rollup.Dimension.OUTCOME;
@@ -30,44 +31,39 @@ enum View {
                     SERVICE,
                     STATUS,
                     Dimension.of(Dimension.Type.IN_TRACE, "status = error"),
-                    Dimension.TRACE_OUTCOME),
+                    Dimension.of(Dimension.Type.TEXT, "trace:outcome")),
             "nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = \"\""
                     + " && trace:rootService = \"\")"),
 
-    /** All calls, for the service map. Up to version 0.5 it had only those between services. */
+    /** All calls, for the service map. */
     CALLS(
             Intrinsic.DURATION,
             List.of(
-                    SERVICE,
-                    STATUS,
-                    Dimension.of(Dimension.Type.TEXT, "parent.resource.service.name"),
+                    FULL_SERVICE,
+                    Dimension.of(Dimension.Type.TEXT, "span:parentService"),
                     Dimension.of(Dimension.Type.TEXT, "span:callOutcome"),
-                    Dimension.CALL_TARGET),
+                    Dimension.of(Dimension.Type.TEXT, "span:callTarget")),
             Calls.CONDITION),
 
-    /**
-     * Calls to databases and other servers that send no spans. Only version 0.5 and earlier wrote
-     * it.
-     */
-    EXTERNAL_CALLS(
-            Intrinsic.DURATION,
-            List.of(
-                    SERVICE,
-                    STATUS,
-                    Dimension.of(Dimension.Type.TEXT, "span.db.system.name"),
-                    Dimension.of(Dimension.Type.TEXT, "span.db.system"),
-                    Dimension.of(Dimension.Type.TEXT, "span.db.namespace"),
-                    Dimension.of(Dimension.Type.TEXT, "span.server.address"),
-                    Dimension.of(Dimension.Type.INTEGER, "span.server.port"),
-                    OUTCOME),
-            "kind = client",
-            "span:childCount = 0"),
+    /** Spans with links, for the service map. */
+    LINKS(Intrinsic.DURATION, List.of(FULL_SERVICE), "link:spanID != nil"),
 
     /**
      * All spans, in three tiers, so that queries about roots or requests read only those. Only this
      * view has exemplars and totals.
      */
-    OPERATIONS(Intrinsic.DURATION, List.of(SERVICE, STATUS, KIND, ROOT, NAME, OUTCOME));
+    OPERATIONS(
+            Intrinsic.DURATION,
+            List.of(
+                    SERVICE,
+                    FULL_SERVICE,
+                    STATUS,
+                    OUTCOME,
+                    KIND,
+                    ROOT,
+                    NAME,
+                    Dimension.of(Dimension.Type.TEXT, "span:operation"),
+                    Dimension.of(Dimension.Type.TEXT, "resource.service.version")));
 
     static final int ROOTS = 0;
     static final int REQUESTS = 1;
@@ -90,14 +86,23 @@ enum View {
         return this == OPERATIONS ? 3 : 1;
     }
 
-    /** The tier of the group with these values of the dimensions. */
-    int tier(List<Object> values) {
-        if (this != OPERATIONS || (Long) values.get(dimensions.indexOf(ROOT)) == 1) {
+    /** The tier of a span, by its {@code nestedSetParent} and the OTLP number of its kind. */
+    int tier(long parent, long kind) {
+        if (this != OPERATIONS || parent < 0) {
             return ROOTS;
         }
-        long kind = (Long) values.get(dimensions.indexOf(KIND));
         return kind == SpanKind.SERVER.code() || kind == SpanKind.CONSUMER.code()
                 ? REQUESTS
                 : INNER;
+    }
+
+    /** How many shares of memory a tier's layers get. The pages need the finest of these two. */
+    int layerShares(int tier) {
+        return this == CALLS ? 4 : this == OPERATIONS && tier == REQUESTS ? 3 : 1;
+    }
+
+    /** The bit of a dimension in a set of this view's dimensions. */
+    int bit(Dimension dimension) {
+        return 1 << dimensions.indexOf(dimension);
     }
 }

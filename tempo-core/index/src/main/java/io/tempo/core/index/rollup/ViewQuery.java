@@ -33,18 +33,36 @@ import java.util.Optional;
 /**
  * One function of a query, translated to the groups of a view. Immutable.
  *
- * @param dimensionCount how many of the view's first dimensions a rollup must have
+ * @param dimensions those that it reads, as {@link View#bit}s
+ * @param conditions the parts of the filter
  * @param filter selects rows of {@link Groups#table()}
  * @param by fields of these rows
  * @param precision that it needs of counts; empty if it needs {@link Totals} instead
  */
 record ViewQuery(
         View view,
-        int dimensionCount,
+        int dimensions,
+        List<Condition> conditions,
         QueryPlan filter,
         List<Field> by,
         Optional<Precision> precision,
         ExemplarSlots exemplars) {
+
+    /** A condition on groups, and the dimensions that it reads. */
+    record Condition(FieldExpression expression, int dimensions) {}
+
+    /** Selects the groups that may match if the values of some dimensions are not known. */
+    QueryPlan filterWithout(int unknown) {
+        return plan(conditions, unknown);
+    }
+
+    private static QueryPlan plan(List<Condition> conditions, int unknown) {
+        return Filters.plan(
+                conditions.stream()
+                        .filter(one -> (one.dimensions & unknown) == 0)
+                        .map(Condition::expression)
+                        .toList());
+    }
 
     /** Empty if no view has all that the function needs. */
     static Optional<ViewQuery> of(Aggregation aggregation) {
@@ -70,23 +88,17 @@ record ViewQuery(
         };
     }
 
-    /** Replaces dimensions by the columns of a view's groups, and notes if anything is left. */
+    /** Replaces conditions by the columns of a view's groups, and notes if anything is left. */
     private static final class Translation {
         private final View view;
-        private final List<FieldExpression> conditions = new ArrayList<>();
+        private final List<Condition> conditions = new ArrayList<>();
         private final List<String> required;
         private final List<String> unmet;
         private boolean covered = true;
-        private int dimensionCount;
+        private int dimensions;
 
         Translation(View view) {
             this.view = view;
-            // Exemplars have the names of their spans, and a view of calls without targets lacks
-            // calls.
-            this.dimensionCount =
-                    view.dimensions.indexOf(
-                                    view == View.CALLS ? Dimension.CALL_TARGET : Dimension.NAME)
-                            + 1;
             this.required = view.conditions.stream().map(FieldExpression::text).toList();
             this.unmet = new ArrayList<>(required);
         }
@@ -106,8 +118,9 @@ record ViewQuery(
                     ? Optional.of(
                             new ViewQuery(
                                     view,
-                                    dimensionCount,
-                                    Filters.plan(conditions),
+                                    dimensions,
+                                    List.copyOf(conditions),
+                                    plan(conditions, 0),
                                     by,
                                     precision,
                                     exemplars))
@@ -129,7 +142,7 @@ record ViewQuery(
                 Optional<FieldExpression> inTrace =
                         stored(Dimension.Type.IN_TRACE, anywhere.expression());
                 covered &= inTrace.isPresent();
-                inTrace.ifPresent(conditions::add);
+                inTrace.ifPresent(test -> conditions.add(new Condition(test, dimensions)));
                 next++;
             }
             for (Stage stage : stages.subList(next, stages.size())) {
@@ -151,7 +164,11 @@ record ViewQuery(
                 } else if (required.contains(next.text())) {
                     unmet.remove(next.text());
                 } else {
-                    conditions.add(condition(next));
+                    int before = dimensions;
+                    dimensions = 0;
+                    FieldExpression translated = condition(next);
+                    conditions.add(new Condition(translated, dimensions));
+                    dimensions |= before;
                 }
             }
         }
@@ -194,17 +211,11 @@ record ViewQuery(
         }
 
         private Field field(Field field) {
-            Optional<Dimension> dimension =
+            covered &=
                     use(Dimension.Type.TEXT, field)
-                            .or(() -> use(Dimension.Type.INTEGER, field))
-                            .or(() -> use(Dimension.Type.CODE, field));
-            if (dimension.isEmpty()) {
-                return uncovered(field);
-            }
-            return dimension.get().type() != Dimension.Type.CODE
-                            && dimension.get().texts().isEmpty()
-                    ? column(dimension.get(), field.at())
-                    : field;
+                            .or(() -> use(Dimension.Type.CODE, field))
+                            .isPresent();
+            return field;
         }
 
         /** The test of a condition whose outcome is stored with the groups. */
@@ -223,10 +234,7 @@ record ViewQuery(
                                             one.type() == type
                                                     && one.text().equals(expression.text()))
                             .findFirst();
-            found.ifPresent(
-                    one ->
-                            dimensionCount =
-                                    Math.max(dimensionCount, view.dimensions.indexOf(one) + 1));
+            found.ifPresent(one -> dimensions |= view.bit(one));
             return found;
         }
 

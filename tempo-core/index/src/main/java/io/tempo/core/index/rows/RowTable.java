@@ -4,6 +4,8 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.ServiceStats;
+import io.tempo.core.traceql.Intrinsic;
+import io.tempo.core.traceql.engine.ComputedFields;
 
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -17,13 +19,15 @@ import java.util.stream.IntStream;
  * them as it does on spans. Each row is a span with its own trace and resource, and has only the
  * columns that were put in. Thread-safe once it is filled.
  */
-public final class RowTable implements TraceTable {
+public final class RowTable implements TraceTable, ComputedFields {
 
     private final int rows;
     private final int[] identity;
     private final List<TraceId> traces;
     public final Map<NumberField, long[]> numbers = new EnumMap<>(NumberField.class);
     public final Map<StringField, StringColumn> strings = new EnumMap<>(StringField.class);
+
+    private final Map<Intrinsic, StringColumn> computed = new EnumMap<>(Intrinsic.class);
 
     /** By key, in whatever scope. */
     public final Map<String, AttributeColumn> attributes = new HashMap<>();
@@ -37,6 +41,11 @@ public final class RowTable implements TraceTable {
         this.rows = rows;
         this.identity = IntStream.rangeClosed(0, rows).toArray();
         this.traces = traces;
+    }
+
+    @Override
+    public Map<Intrinsic, StringColumn> computed() {
+        return computed;
     }
 
     @Override

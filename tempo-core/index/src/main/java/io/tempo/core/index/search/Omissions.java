@@ -39,15 +39,6 @@ public final class Omissions {
         return omitted;
     }
 
-    /** Whether an earlier version has left out needles, perhaps only for lack of memory. */
-    public static boolean isCut(IndexFile file) throws IOException {
-        Summary summary = Summary.of(file);
-        Coverage coverage = summary.coverage();
-        return summary.revision() < Summary.REVISION
-                && RowGroups.both(coverage.values(), coverage.traceIds()).cardinality()
-                        < file.rowGroups();
-    }
-
     /** Durations never have needles, and are no omission. */
     private static BitSet rowGroups(Summary summary, String name) {
         Summary.Field field = summary.fields().get(name);

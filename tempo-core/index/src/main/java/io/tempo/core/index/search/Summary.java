@@ -15,14 +15,10 @@ import java.util.Map;
  * @param needles how many needles the file has
  * @param fields by {@linkplain FieldNames name}
  */
-record Summary(
-        Coverage coverage, long needles, Map<String, Field> fields, long revision, long memoryBytes)
+record Summary(Coverage coverage, long needles, Map<String, Field> fields, long memoryBytes)
         implements Weighed {
     static final String PART = "summary.1";
     static final String VALUES_PART = "values.1";
-
-    /** Writers before revision 1 left out the needles for which their heap had no room. */
-    static final int REVISION = 1;
 
     /** A field, and the page of {@link #VALUES_PART} that has its {@link FieldValues}. */
     record Field(FieldPresence presence, int page) {}
@@ -58,8 +54,7 @@ record Summary(
             fields.put(name, new Field(FieldPresence.read(in), in.readVarint(Integer.MAX_VALUE)));
             bytes += FieldPresence.memoryBytes(name, rowGroups);
         }
-        return new Summary(
-                coverage, needles, fields, in.remaining() == 0 ? 0 : in.readVarint(), bytes);
+        return new Summary(coverage, needles, fields, bytes);
     }
 
     /** The values of one of the fields; reads their page unless it is cached. */

@@ -184,7 +184,6 @@ final class SummaryBuilder {
             directory.writeVarint(pages.size());
         }
         pages.add(page.toByteArray());
-        directory.writeVarint(Summary.REVISION);
         pages.add(directory.toByteArray());
         return pages;
     }

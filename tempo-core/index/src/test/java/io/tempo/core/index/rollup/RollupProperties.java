@@ -29,7 +29,7 @@ import java.util.TreeMap;
 class RollupProperties {
 
     private static final String SERVICE = "resource.service.name";
-    private static final String CALLER = "parent." + SERVICE;
+    private static final String CALLER = "span:parentService";
     private static final int QUERIES = 60;
 
     @Property(tries = 12, shrinking = ShrinkingMode.OFF)
@@ -94,10 +94,24 @@ class RollupProperties {
         TestSpans spans = new TestSpans();
         int scope = spans.scope("", "", Map.of());
         List<Integer> services =
-                List.of(spans.service("a"), spans.service("b"), spans.resource(Map.of("x", 1L)));
+                List.of(
+                        spans.service("a"),
+                        spans.resource(
+                                Map.of(
+                                        "service.name",
+                                        "b",
+                                        "service.namespace",
+                                        "n",
+                                        "service.version",
+                                        pick(random, (Object) "1.2", "1.3", 7L))),
+                        spans.resource(Map.of("x", 1L)));
+        // So many that tiers drop the name, the operation or both.
+        List<String> varying = pick(random, List.of(), List.of("/a/%d"), List.of("/a/%d", "%dth"));
         long grain = pick(random, 1L, 1L, SECOND, 150 * SECOND);
         boolean broken = random.nextInt(4) == 0;
-        for (int traces = 20 + random.nextInt(300); traces > 0; traces--) {
+        for (int traces = 20 + random.nextInt(varying.isEmpty() ? 300 : 1200);
+                traces > 0;
+                traces--) {
             long trace = random.nextLong(1, 2000);
             long start = MIDNIGHT + 2 * HOUR * block + random.nextLong(3 * HOUR);
             start -= start % grain + (random.nextInt(100) == 0 ? 240 * HOUR : 0);
@@ -108,7 +122,11 @@ class RollupProperties {
                 long duration = duration(random, broken);
                 long offset = random.nextBoolean() ? 0 : random.nextLong(200 * SECOND);
                 spans.begin(trace, id, id == 1 ? 0 : 1 + random.nextInt(id - 1))
-                        .name(pick(random, "GET", "PUT", "", "nil"))
+                        .name(
+                                varying.isEmpty() || random.nextInt(8) == 0
+                                        ? pick(random, "GET", "PUT", "", "nil")
+                                        : varying.get(random.nextInt(varying.size()))
+                                                .formatted(random.nextInt(999)))
                         .kind(pick(random, 1, 2, 3, 3, 5))
                         .status(pick(random, 0, 0, 1, 2), "")
                         .time(broken && random.nextInt(300) == 0 ? 0 : start + offset, duration);
@@ -183,7 +201,7 @@ class RollupProperties {
                                             random,
                                             "duration",
                                             CALLER,
-                                            SERVICE,
+                                            "span:service",
                                             "span:callTarget",
                                             "span:callOutcome");
                     case 3 -> "(%s) / (%s)".formatted(operations(random), operations(random));
@@ -206,9 +224,9 @@ class RollupProperties {
                         random,
                         "duration",
                         SERVICE,
-                        "name",
-                        "kind",
-                        pick(random, "status", "span:outcome"));
+                        pick(random, "name", "span:operation"),
+                        pick(random, "span:service", "resource.service.version"),
+                        pick(random, "kind", "status", "span:outcome"));
     }
 
     private static String condition(Random random, int depth) {
@@ -239,6 +257,9 @@ class RollupProperties {
                             "kind = server",
                             "kind != client",
                             "name = \"GET\"",
+                            "span:operation = \"GET\"",
+                            "span:service != \"n/b\"",
+                            "resource.service.version != nil",
                             "name =~ \"P.*|\"",
                             "name > " + SERVICE,
                             SERVICE + " = \"a\"",

@@ -13,6 +13,8 @@ import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.util.List;
@@ -85,7 +87,7 @@ class RollupTest {
                         REQUESTS + " | count_over_time() by (name, status)",
                         REQUESTS + " | quantile_over_time(duration, .5, .95, .99)",
                         "{ span:callTarget != \"\" }"
-                                + " | count_over_time() by (parent.resource.service.name, status)",
+                                + " | count_over_time() by (span:parentService, span:service)",
                         "{ span:callTarget != \"\" } | quantile_over_time(duration, .95) by"
                                 + " (span:callTarget, span:callOutcome)")) {
             assertThat(blocks.compare(file, query, axis)).as(query).isOne();
@@ -121,18 +123,35 @@ class RollupTest {
         assertThat(blocks.compare(blocks.dayFile(), "{ } | rate()", axis)).isOne();
     }
 
-    @Test
-    void aViewWithTooManyGroupsIsLeftOutAndOthersStay() throws IOException {
-        IndexFile file = index(traces(3000, t -> "GET /orders/" + t).columns());
+    @ParameterizedTest
+    @ValueSource(longs = {ONE_ROW_GROUP, 30_000})
+    void aTierWithTooManyGroupsDropsOnlyTheDimensionThatMakesThem(long rowGroupBytes)
+            throws IOException {
+        IndexFile file =
+                blocks.add(traces(3000, t -> "GET /orders/" + t).columns(), rowGroupBytes, MEMORY);
         TimeAxis axis = TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, HOUR);
 
         assertThat(blocks.compare(file, "{ } | rate() by (name)", axis)).isZero();
-        assertThat(
-                        blocks.compare(
-                                file,
-                                "{ " + ONE_PER_TRACE + " } | rate() with (exemplars=false)",
-                                axis))
-                .isOne();
+        assertThat(blocks.compare(file, "{ name != \"SELECT\" } | rate()", axis)).isZero();
+        for (String query :
+                List.of(
+                        "{ } | rate() by (span:service, span:operation, span:outcome)",
+                        "{ } | avg_over_time(duration) by (resource.service.version)",
+                        "{ kind = client } | rate() by (name)",
+                        "{ span:service = \"cart\" && name = \"SELECT\" } | rate()")) {
+            assertThat(blocks.compare(file, query, axis)).as(query).isOne();
+        }
+    }
+
+    @Test
+    void answerWhichServicesHaveLinks() throws IOException {
+        TestSpans spans = traces(100, _ -> "GET");
+        spans.begin(7777, 1, 0).time(MIDNIGHT + HOUR, 5);
+        spans.link(new byte[16], new byte[] {1, 2, 3, 4, 5, 6, 7, 8}, Map.of()).end();
+        String query = "{ link:spanID != nil } | count_over_time() by (span:service) | topk(20)";
+        TimeAxis axis = TimeAxis.instant(MIDNIGHT + 1234 * SECOND, MIDNIGHT + 5555 * SECOND);
+
+        assertThat(blocks.compare(index(spans.columns()), query, axis)).isOne();
     }
 
     @Test
@@ -148,7 +167,7 @@ class RollupTest {
     @Test
     void withLittleMemoryOnlyCoarseCellsAreKept() throws IOException {
         IndexFile file = blocks.add(traces(8000, _ -> "GET").columns(), ONE_ROW_GROUP, 1 << 18);
-        String query = "{ } | rate() with (exemplars=false)";
+        String query = "{ } | histogram_over_time(duration) with (exemplars=false)";
 
         assertThat(
                         blocks.compare(
@@ -158,7 +177,7 @@ class RollupTest {
                 .isOne();
         assertThat(
                         blocks.compare(
-                                file, query, TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, 60 * SECOND)))
+                                file, query, TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, 59 * SECOND)))
                 .isZero();
     }
 }

@@ -19,12 +19,18 @@ sealed interface Column {
 
     /** Text that no table keeps; see {@link TableContext#computed}. */
     enum Computed implements Column {
-        TRACE_OUTCOME,
-        OPERATION,
-        SERVICE,
-        PARENT_SERVICE,
-        CALL_TARGET,
-        CALL_OUTCOME
+        TRACE_OUTCOME(Intrinsic.TRACE_OUTCOME),
+        OPERATION(Intrinsic.OPERATION),
+        SERVICE(Intrinsic.SERVICE),
+        PARENT_SERVICE(Intrinsic.PARENT_SERVICE),
+        CALL_TARGET(Intrinsic.CALL_TARGET),
+        CALL_OUTCOME(Intrinsic.CALL_OUTCOME);
+
+        final Intrinsic intrinsic;
+
+        Computed(Intrinsic intrinsic) {
+            this.intrinsic = intrinsic;
+        }
     }
 
     /** Ids, text in the language and numbers or bytes in the table. */

@@ -85,7 +85,9 @@ final class TableContext {
 
     /** A column that is derived from whole traces. */
     StringColumn computed(Column.Computed column) {
-        return computed.computeIfAbsent(column, this::compute);
+        return table instanceof ComputedFields known
+                ? known.computed().get(column.intrinsic)
+                : computed.computeIfAbsent(column, this::compute);
     }
 
     private StringColumn compute(Column.Computed column) {

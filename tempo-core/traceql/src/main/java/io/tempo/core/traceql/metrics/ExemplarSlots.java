@@ -64,6 +64,10 @@ public final class ExemplarSlots {
         return count;
     }
 
+    public long lengthNanos() {
+        return lengthNanos;
+    }
+
     /** Whether the slots consist of whole quarters of an hour. */
     public boolean isAligned() {
         return aligned;

@@ -2,28 +2,33 @@ package io.tempo.core.index.rollup;
 
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.model.SeededHash;
-import io.tempo.core.traceql.metrics.ExemplarSlots;
 
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
- * Collects the exemplar and the totals of each group of a tier in each quarter of an hour. Costs
- * one look-up in a hash table per span. For one thread.
+ * Collects the exemplar and the totals of each group of a tier in each period. Periods are as short
+ * as the number of cells allows, and at most a quarter of an hour. Costs one look-up in a hash
+ * table per span. For one thread.
  */
-final class Quarters {
+final class Periods {
 
     private static final int CELL_BYTES = 200;
-    private static final long PER_HOUR = Layer.HOUR_NANOS / ExemplarSlots.QUARTER_NANOS;
+
+    /** Each divides the next. */
+    private static final List<Integer> SECONDS = List.of(5, 15, 60, 300, 900);
 
     private final long maxCells;
-    private final List<Cell> cells = new ArrayList<>();
+    private final long maxShortCells;
+    private int seconds = SECONDS.getFirst();
+    private List<Cell> cells = new ArrayList<>();
     private Cell[] table = new Cell[64];
 
-    /** The spans of one group in one quarter. */
+    /** The spans of one group in one period. */
     static final class Cell {
         private final int group;
         private final long key;
@@ -49,8 +54,14 @@ final class Quarters {
         }
     }
 
-    Quarters(long memoryBytes) {
+    /**
+     * No spans yet.
+     *
+     * @param maxShortCells with more cells, periods grow
+     */
+    Periods(long memoryBytes, long maxShortCells) {
         this.maxCells = memoryBytes / CELL_BYTES;
+        this.maxShortCells = Math.min(maxShortCells, maxCells);
     }
 
     /** Whether the memory is used up; the content is then incomplete. */
@@ -60,8 +71,35 @@ final class Quarters {
 
     /** Adds a span to the totals of its cell, and returns that. */
     Cell add(int group, long startNanos, long durationNanos) {
+        while (cells.size() >= maxShortCells && seconds < SECONDS.getLast()) {
+            seconds = SECONDS.get(SECONDS.indexOf(seconds) + 1);
+            replace(UnaryOperator.identity());
+        }
+        Cell cell = cell(group, startNanos, durationNanos);
+        cell.totals.add(durationNanos);
+        return cell;
+    }
+
+    /** Moves each cell to the group of a changed candidate, and merges the cells that meet. */
+    void replace(UnaryOperator<Candidate> change) {
+        List<Cell> before = cells;
+        cells = new ArrayList<>();
+        table = new Cell[table.length];
+        for (Cell old : before) {
+            Candidate span = change.apply(old.best);
+            Cell cell = cell(span.group(), span.startNanos(), span.durationNanos());
+            cell.totals.add(old.totals);
+            if (cell.best == null || Candidate.BEST_FIRST.compare(span, cell.best) < 0) {
+                cell.setBest(span);
+            }
+        }
+    }
+
+    private Cell cell(int group, long startNanos, long durationNanos) {
         // Histograms leave out durations below 2, so these have a candidate of their own.
-        long key = 2 * Candidate.quarter(startNanos) + (durationNanos < 2 ? 1 : 0);
+        long key =
+                2 * ((startNanos - 1) / (seconds * Layer.SECOND_NANOS))
+                        + (durationNanos < 2 ? 1 : 0);
         Cell cell = table[SeededHash.of(group, key) & (table.length - 1)];
         while (cell != null && (cell.group != group || cell.key != key)) {
             cell = cell.next;
@@ -75,7 +113,6 @@ final class Quarters {
             cells.add(cell);
             link(cell);
         }
-        cell.totals.add(durationNanos);
         return cell;
     }
 
@@ -85,8 +122,12 @@ final class Quarters {
         table[at] = cell;
     }
 
+    /** The length of the periods in seconds, then the candidates. */
     byte[] exemplars() {
-        return Candidate.encode(cells.stream().map(cell -> cell.best).toList());
+        PageOutput out = new PageOutput();
+        out.writeVarint(seconds);
+        Candidate.encode(cells.stream().map(cell -> cell.best).toList(), out);
+        return out.toByteArray();
     }
 
     /** For each group the number of its hours, then each hour with its totals. */
@@ -99,7 +140,9 @@ final class Quarters {
                     i < cells.size() && cells.get(i).group == group;
                     i++) {
                 Cell cell = cells.get(i);
-                hours.computeIfAbsent(cell.key / 2 / PER_HOUR, _ -> new Totals()).add(cell.totals);
+                hours.computeIfAbsent(
+                                (cell.best.startNanos() - 1) / Layer.HOUR_NANOS, _ -> new Totals())
+                        .add(cell.totals);
             }
             out.writeVarint(hours.size());
             hours.forEach(

@@ -1,0 +1,167 @@
+package io.tempo.core.index.rollup;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The groups of one tier of a view, and their counts. With too many groups it <em>drops</em> a
+ * dimension, and merges the groups that differ only in that. For one thread.
+ */
+final class TierBuilder {
+
+    /** Every query reads the texts of all groups. */
+    private static final int MAX_TEXT_CHARS = 1 << 19;
+
+    private final View view;
+    private final int maxGroups;
+    private final Map<List<Object>, Integer> numbers = new HashMap<>();
+    private final Map<String, String> texts = new HashMap<>();
+    private List<List<Object>> groups = new ArrayList<>();
+    private long textChars;
+    private int dropped;
+
+    private final TierCounts counts;
+
+    /** Null if the view has none, or they took too much memory. */
+    private Periods periods;
+
+    TierBuilder(View view, int maxGroups, TierCounts counts, Periods periods) {
+        this.view = view;
+        this.maxGroups = maxGroups;
+        this.counts = counts;
+        this.periods = periods;
+    }
+
+    /** For each group, a String or null for each text and a Long for each other dimension. */
+    List<List<Object>> groups() {
+        return groups;
+    }
+
+    /** The dropped dimensions, as {@link View#bit}s. */
+    int dropped() {
+        return dropped;
+    }
+
+    boolean has(Dimension dimension) {
+        return (dropped & view.bit(dimension)) == 0;
+    }
+
+    /** The number of the group with these values. A new group must get a span before a drop. */
+    int group(Object[] values) {
+        for (int d = 0; d < values.length; d++) {
+            if ((dropped & 1 << d) != 0) {
+                values[d] = view.dimensions.get(d).blank();
+            } else if (values[d] instanceof String text) {
+                String known = texts.putIfAbsent(text, text);
+                textChars += known == null ? text.length() : 0;
+                values[d] = known == null ? text : known;
+            }
+        }
+        return numbers.computeIfAbsent(
+                Arrays.asList(values),
+                group -> {
+                    groups.add(group);
+                    return groups.size() - 1;
+                });
+    }
+
+    /** Counts a span; returns its cell, or null if the tier keeps no exemplars. */
+    Periods.Cell add(int group, long startNanos, long durationNanos) throws IOException {
+        counts.add(group, startNanos, durationNanos);
+        if (periods != null && periods.isFull()) {
+            periods = null;
+        }
+        return periods == null ? null : periods.add(group, startNanos, durationNanos);
+    }
+
+    boolean isFull() {
+        return groups.size() > maxGroups || textChars > MAX_TEXT_CHARS;
+    }
+
+    /**
+     * Drops the last dimension that doubles the groups. If there is none, since several depend on
+     * each other, it drops the one with the most values.
+     */
+    void shrink() {
+        while (isFull()) {
+            int chosen = -1;
+            long most = 0;
+            for (int d = view.dimensions.size() - 1; d >= 0; d--) {
+                if ((dropped & 1 << d) != 0) {
+                    continue;
+                }
+                if (groups.size() > maxGroups && 2 * groupsWithout(d) <= groups.size()) {
+                    chosen = d;
+                    break;
+                }
+                long size = size(d);
+                if (size > most) {
+                    chosen = d;
+                    most = size;
+                }
+            }
+            drop(view.dimensions.get(chosen));
+        }
+    }
+
+    private int groupsWithout(int dimension) {
+        Set<List<Object>> rest = new HashSet<>();
+        for (List<Object> group : groups) {
+            List<Object> values = new ArrayList<>(group);
+            values.set(dimension, null);
+            rest.add(values);
+        }
+        return rest.size();
+    }
+
+    /** The number of a dimension's values, or their length if that is what exceeds its limit. */
+    private long size(int dimension) {
+        return groups.stream()
+                .map(group -> group.get(dimension))
+                .distinct()
+                .mapToLong(
+                        value ->
+                                groups.size() <= maxGroups && value instanceof String text
+                                        ? 1L + text.length()
+                                        : 1)
+                .sum();
+    }
+
+    /** Gives all groups new numbers. */
+    void drop(Dimension dimension) {
+        List<List<Object>> before = groups;
+        dropped |= view.bit(dimension);
+        groups = new ArrayList<>();
+        numbers.clear();
+        texts.clear();
+        textChars = 0;
+        int[] merged = before.stream().mapToInt(group -> group(group.toArray())).toArray();
+        counts.renumber(merged, groups.size());
+        if (periods != null) {
+            periods.replace(span -> span.in(merged[span.group()]));
+        }
+    }
+
+    /** Adds the pages of those of some sections that are this tier's and could be built. */
+    void addPages(int tier, List<Section> sections, long maxPageBytes, Map<Section, byte[]> pages)
+            throws IOException {
+        List<Layer> layers =
+                Arrays.stream(Layer.values())
+                        .filter(layer -> sections.contains(new Section.OfCounts(view, tier, layer)))
+                        .toList();
+        counts.pages(layers, maxPageBytes)
+                .forEach((layer, page) -> pages.put(new Section.OfCounts(view, tier, layer), page));
+        if (periods != null && sections.contains(new Section.OfExemplars(view, tier))) {
+            pages.put(new Section.OfExemplars(view, tier), periods.exemplars());
+        }
+        if (periods != null && sections.contains(new Section.OfTotals(view, tier))) {
+            pages.put(new Section.OfTotals(view, tier), periods.totals());
+        }
+    }
+}
