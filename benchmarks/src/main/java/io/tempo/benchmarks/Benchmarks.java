@@ -31,6 +31,7 @@ public final class Benchmarks {
     public static void main(String[] arguments) {
         System.exit(
                 new CommandLine(new Benchmarks())
+                        .setCaseInsensitiveEnumValuesAllowed(true)
                         .setExecutionExceptionHandler(
                                 (failure, line, _) -> {
                                     line.getErr()

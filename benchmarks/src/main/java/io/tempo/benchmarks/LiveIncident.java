@@ -3,6 +3,7 @@ package io.tempo.benchmarks;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -14,9 +15,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -32,7 +35,7 @@ import java.util.stream.Stream;
 final class LiveIncident implements Callable<Integer> {
 
     /** Until then all pods have exported the spans of a moment. */
-    private static final int EXPORT_SECONDS = 10;
+    static final int EXPORT_SECONDS = 10;
 
     private static final int QUARTER_SECONDS = 900;
     private static final int HOUR_SECONDS = 3600;
@@ -63,6 +66,26 @@ final class LiveIncident implements Callable<Integer> {
     @Option(names = "--folder", description = "keeps the bucket and the server's log")
     private Optional<Path> kept = Optional.empty();
 
+    @Option(
+            names = "--ask",
+            split = ",",
+            description =
+                    "pages (of the web UI, in headless Chromium), questions (in TraceQL), or both")
+    private Set<Asked> asked = EnumSet.allOf(Asked.class);
+
+    @Option(names = "--requests", description = "prints each request of a page, with its times")
+    private boolean showsRequests;
+
+    @Mixin private MarketTroubles troubles = new MarketTroubles();
+
+    private enum Asked {
+        PAGES,
+        QUESTIONS
+    }
+
+    /** The second of the run at which the next or the current incident begins. */
+    private volatile long incidentStart = Long.MAX_VALUE;
+
     private volatile boolean sending = true;
     private int faults;
     private double reportedCpuSeconds;
@@ -89,7 +112,11 @@ final class LiveIncident implements Callable<Integer> {
         try (SlowBucket bucket = new SlowBucket(blocks, Duration.ofMillis(20));
                 ServerSetup setup =
                         ServerSetup.inBucket(
-                                command, folder.resolve("server"), bucket, IngestCost.SETTINGS);
+                                command,
+                                folder.resolve("server"),
+                                bucket,
+                                IngestCost.SETTINGS,
+                                false);
                 MeasuredServer server = setup.start()) {
             run(setup.api(), server::cpuSeconds);
             System.out.printf("peak resident memory %d MiB%n", server.peakMegabytes());
@@ -100,28 +127,20 @@ final class LiveIncident implements Callable<Integer> {
         }
     }
 
-    /** An incident precedes each investigation. */
+    /** An incident begins so long before each investigation, and lasts until its end. */
     private long incidentSeconds() {
         return Math.min(QUARTER_SECONDS, minutes.getFirst() * 60L) / 3;
     }
 
     private void run(ServerApi api, DoubleSupplier cpuSeconds)
-            throws InterruptedException, ExecutionException {
+            throws IOException, InterruptedException, ExecutionException {
         long first =
                 Math.ceilDiv(Instant.now().getEpochSecond(), MarketQuestions.STEP)
                         * MarketQuestions.STEP;
+        incidentStart = minutes.getFirst() * 60L - incidentSeconds();
         Marketplace market =
-                new Marketplace(
-                        first,
-                        rate,
-                        second ->
-                                minutes.stream()
-                                        .anyMatch(
-                                                end ->
-                                                        second < end * 60L
-                                                                && second
-                                                                        >= end * 60L
-                                                                                - incidentSeconds()));
+                new Marketplace(first, rate, troubles, second -> second >= incidentStart);
+        MarketTruth truth = market.truth(MarketFilter.NONE);
         Iterator<BusyFleet.Request> requests =
                 Stream.concat(
                                 Stream.generate(() -> market)
@@ -138,10 +157,15 @@ final class LiveIncident implements Callable<Integer> {
                             return null;
                         });
         Thread.ofPlatform().daemon().start(sent);
-        warmUp(api, sender, market.truth(), first);
+        MarketPages pages = new MarketPages(api, market, sender, first, cpuSeconds, showsRequests);
+        warmUp(api, sender, truth, first);
+        if (asked.contains(Asked.PAGES)) {
+            pages.warmUp();
+        }
         report("warm-up", sender, cpuSeconds);
         for (int minute : minutes) {
             long end = first + minute * 60L;
+            incidentStart = minute * 60L - incidentSeconds();
             for (long left = (end - Instant.now().getEpochSecond()) / REPORT_SECONDS;
                     left >= 0;
                     left--) {
@@ -153,10 +177,22 @@ final class LiveIncident implements Callable<Integer> {
                             ? List.of(QUARTER_SECONDS)
                             : List.of(QUARTER_SECONDS, HOUR_SECONDS)) {
                 long start = Math.max(first, end - seconds);
-                System.out.printf(
-                        "the last %d minutes, from %d to %d:%n", (end - start) / 60, start, end);
-                investigate(api, new MarketQuestions(market.truth(), start, end), cpuSeconds);
-                report("during the questions", sender, cpuSeconds);
+                if (asked.contains(Asked.PAGES)) {
+                    System.out.printf("pages for the last %d minutes:%n", (end - start) / 60);
+                    faults += pages.measure(seconds);
+                    report("during the pages", sender, cpuSeconds);
+                }
+                if (asked.contains(Asked.QUESTIONS)) {
+                    sender.awaitSent(
+                            end
+                                    + EXPORT_SECONDS
+                                    + (troubles.backlog ? Marketplace.BACKLOG_SECONDS : 0));
+                    System.out.printf(
+                            "questions about %d minutes, from %d to %d:%n",
+                            (end - start) / 60, start, end);
+                    investigate(api, new MarketQuestions(truth, start, end), cpuSeconds);
+                    report("during the questions", sender, cpuSeconds);
+                }
             }
         }
         sending = false;
@@ -181,8 +217,7 @@ final class LiveIncident implements Callable<Integer> {
         long end = first + 3 * MarketQuestions.STEP;
         sender.awaitSent(EXPORT_SECONDS + end);
         for (MarketQuestions.Question question :
-                new MarketQuestions(truth, end - MarketQuestions.STEP, end)
-                        .all(MarketQuestions.STEP)) {
+                new MarketQuestions(truth, end - MarketQuestions.STEP, end).all()) {
             ask(api, question);
         }
     }
@@ -192,7 +227,7 @@ final class LiveIncident implements Callable<Integer> {
         System.out.printf("%-32s      s    CPU%n", "");
         List<Double> times = new ArrayList<>();
         int right = 0;
-        for (MarketQuestions.Question question : questions.all(incidentSeconds())) {
+        for (MarketQuestions.Question question : questions.all()) {
             double cpu = cpuSeconds.getAsDouble();
             Outcome outcome = ask(api, question);
             System.out.printf(

@@ -9,7 +9,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -25,10 +24,7 @@ final class MarketQuestions {
             "{ resource.service.name = \"ledger\" && status = error }";
     private static final String CHECKOUT = "{ resource.service.name = \"checkout\" }";
     private static final String BY_SERVICE = " by (resource.service.name)";
-    private static final String HEAT_MAP =
-            "{ nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = \"\" &&"
-                    + " trace:rootService = \"\") } | histogram_over_time(trace:duration) by"
-                    + " (trace:outcome) with (exemplars=false)";
+    private static final String ROOTS_BY_NAME = "count of roots by name";
     private static final double EXACT = 1e-9;
 
     private final MarketTruth truth;
@@ -58,10 +54,11 @@ final class MarketQuestions {
         this.end = end;
     }
 
-    /** All questions; an incident has lasted for the last so many seconds of the range. */
-    List<Question> all(long incidentSeconds) {
-        return Stream.of(metrics(), searches(), diagnosis(incidentSeconds))
-                .flatMap(List::stream)
+    /** All questions whose answers the truth has. */
+    List<Question> all() {
+        boolean hasNames = truth.total(Sum.ROOTS_BY_NAME, start, end) > 0;
+        return Stream.concat(metrics().stream(), searches().stream())
+                .filter(question -> hasNames || !question.name.equals(ROOTS_BY_NAME))
                 .toList();
     }
 
@@ -69,7 +66,7 @@ final class MarketQuestions {
         return List.of(
                 sums("count of all spans", "{ } | count_over_time()", Sum.SPANS),
                 sums(
-                        "count of roots by name",
+                        ROOTS_BY_NAME,
                         "{ nestedSetParent < 0 } | count_over_time() by (name)",
                         Sum.ROOTS_BY_NAME),
                 sums(
@@ -183,54 +180,6 @@ final class MarketQuestions {
                                         Set.copyOf(answer.findValuesAsText("value")))));
     }
 
-    private List<Question> diagnosis(long incidentSeconds) {
-        return List.of(
-                sums("the heat map", HEAT_MAP, Sum.ROOTS_BY_OUTCOME),
-                new Question("the service map", uri("/api/map?links=false&", ""), this::checkMap),
-                new Question(
-                        "Errors",
-                        uri("/api/errors?", ""),
-                        answer ->
-                                expect(
-                                        "failing services",
-                                        truth.sums(Sum.FAILED_ROOTS_BY_CAUSE, start, end).keySet(),
-                                        services(answer.path("groups")))),
-                new Question(
-                        "Changes",
-                        "/api/changes?start=%d&end=%d".formatted(end - incidentSeconds, end),
-                        answer ->
-                                expect(
-                                        "changed services",
-                                        Set.of("fraud", "pricing"),
-                                        services(answer.path("findings")))));
-    }
-
-    private void checkMap(JsonNode answer) {
-        expect("calls", truth.sums(Sum.CALLS_BY_EDGE, start, end), edges(answer, "calls"));
-        expect(
-                "failed calls",
-                truth.sums(Sum.FAILED_CALLS_BY_EDGE, start, end),
-                edges(answer, "failed"));
-    }
-
-    /** A count of the edges between services, where it is not 0. */
-    private static Map<String, Double> edges(JsonNode map, String count) {
-        Map<String, Double> counts = new TreeMap<>();
-        for (JsonNode edge : map.path("edges")) {
-            String to = edge.path("to").asText();
-            if (!to.startsWith("database:") && edge.path(count).asLong() > 0) {
-                counts.put(edge.path("from").asText() + " " + to, edge.path(count).asDouble());
-            }
-        }
-        return counts;
-    }
-
-    private static Set<String> services(JsonNode list) {
-        return list.valueStream()
-                .map(each -> each.path("service").asText())
-                .collect(Collectors.toSet());
-    }
-
     private String uri(String path, String query) {
         return path + ServerApi.question(query, start, end);
     }
@@ -264,10 +213,7 @@ final class MarketQuestions {
     }
 
     private void checkComparison(JsonNode answer) {
-        double failed =
-                truth.sums(Sum.FAILED_ROOTS_BY_CAUSE, start, end).values().stream()
-                        .mapToDouble(count -> count)
-                        .sum();
+        double failed = truth.total(Sum.FAILED_ROOTS_BY_CAUSE, start, end);
         double counted =
                 answer.path("series")
                         .valueStream()
@@ -352,7 +298,7 @@ final class MarketQuestions {
         require(expected.equals(found), what + ": expected " + expected + ", got " + found);
     }
 
-    private static void require(boolean holds, String otherwise) {
+    static void require(boolean holds, String otherwise) {
         if (!holds) {
             throw new WrongAnswerException(otherwise);
         }

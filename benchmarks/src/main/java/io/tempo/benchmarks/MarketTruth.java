@@ -26,6 +26,8 @@ final class MarketTruth {
         SERVERS_BY_SERVICE,
         FAILED_SERVERS_BY_POD,
         ROOTS_BY_OUTCOME,
+        /** Server and consumer spans. */
+        ENTRIES,
         CALLS_BY_EDGE,
         FAILED_CALLS_BY_EDGE,
         CALLED_BY_CHECKOUT,
@@ -62,6 +64,11 @@ final class MarketTruth {
             labels.put(label, seconds);
         }
         seconds[index] += value;
+    }
+
+    /** The sum over all labels. */
+    double total(Sum sum, long start, long end) {
+        return sums(sum, start, end).values().stream().mapToDouble(value -> value).sum();
     }
 
     synchronized void addOfMerchant(String service, long startNanos, long endNanos) {

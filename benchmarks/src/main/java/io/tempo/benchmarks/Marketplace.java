@@ -6,16 +6,20 @@ import io.tempo.benchmarks.MarketTruth.Sum;
 import io.tempo.core.otlp.ProtoWriter;
 
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -23,12 +27,22 @@ import java.util.stream.IntStream;
  * request in ten is a checkout, which goes on through a queue up to 40 seconds later.
  *
  * <p>One request in 100 fails in "search", and one in 100,000 in "ledger". During an incident,
- * "fraud" fails for one city, and one version of "pricing" has slow queries. Not thread-safe.
+ * "fraud" fails for one city, and one version of "pricing" has slow queries. {@link MarketTroubles}
+ * add to that. Not thread-safe.
  */
 final class Marketplace {
 
     /** One of 20,000, whose spans the truth has one by one. */
     static final String MERCHANT = "m-417";
+
+    /** In two traces of five, and slow during an incident. */
+    static final String SERVICE = "pricing";
+
+    /** The longest time between the exports of a pod that has fallen behind. */
+    static final int BACKLOG_SECONDS = 30;
+
+    /** Its pods of "auth" fall behind in a backlog; those of the other zones fail in an outage. */
+    private static final String LATE_ZONE = "zone-2";
 
     private static final int PODS = 30;
     private static final int TICKS_PER_SECOND = 10;
@@ -36,6 +50,8 @@ final class Marketplace {
     private static final int SPANS_PER_EXPORT = 2_000;
     private static final long MILLISECOND = 1_000_000;
     private static final String SLOW_VERSION = "7.2.0";
+    private static final List<String> SYLLABLES =
+            List.of("ko", "li", "mu", "no", "pi", "ru", "so", "ti", "vu", "zo");
     private static final String[] SERVICES =
             "profile wishlist reviews ratings delivery couriers maps chat support refunds loyalty offers banners media stock returns invoices payouts reports exports alerts devices consent geo menus slots tips gifts"
                     .split(" ", -1);
@@ -48,7 +64,9 @@ final class Marketplace {
     private final Operation checkout;
     private final Operation find;
     private final Operation render;
+    private final Map<MarketFilter, MarketTruth> truths = new EnumMap<>(MarketFilter.class);
     private final MarketTruth truth;
+    private final MarketTroubles troubles;
     private final long firstSecond;
     private final int rate;
     private final LongPredicate isIncident;
@@ -95,11 +113,15 @@ final class Marketplace {
      * @param rate spans a second
      * @param isIncident whether there is one, by the seconds since the beginning
      */
-    Marketplace(long firstSecond, int rate, LongPredicate isIncident) {
+    Marketplace(long firstSecond, int rate, MarketTroubles troubles, LongPredicate isIncident) {
+        this.troubles = troubles;
         this.firstSecond = firstSecond;
         this.rate = rate;
         this.isIncident = isIncident;
-        this.truth = new MarketTruth(firstSecond);
+        for (MarketFilter filter : MarketFilter.values()) {
+            truths.put(filter, new MarketTruth(firstSecond));
+        }
+        this.truth = truths.get(MarketFilter.NONE);
         Operation auth = operation("auth", "Verify");
         Operation price = operation("pricing", "Quote", operation("tax", "Rate"));
         checkout =
@@ -145,8 +167,15 @@ final class Marketplace {
         return running.get(random.nextInt(PODS));
     }
 
-    MarketTruth truth() {
-        return truth;
+    /**
+     * With a filter it has only the roots and calls of the matching traces, and matching entries.
+     */
+    MarketTruth truth(MarketFilter filter) {
+        return truths.get(filter);
+    }
+
+    boolean hasBacklog() {
+        return troubles.backlog;
     }
 
     /** The number of traces so far. */
@@ -162,25 +191,31 @@ final class Marketplace {
         while (spans < (tick + 1) * rate / TICKS_PER_SECOND) {
             new Trace().write(now + 1 + random.nextLong(99 * MILLISECOND));
         }
-        return export((int) (tick++ % EXPORT_TICKS), EXPORT_TICKS);
+        long second = tick / TICKS_PER_SECOND;
+        boolean isBehind =
+                troubles.backlog
+                        && isIncident.test(second)
+                        && tick % (BACKLOG_SECONDS * TICKS_PER_SECOND) >= EXPORT_TICKS;
+        return export((int) (tick++ % EXPORT_TICKS), EXPORT_TICKS, isBehind);
     }
 
     /** Exports what is left in all pods. */
     List<BusyFleet.Request> finish() {
-        return export(0, 1);
+        return export(0, 1, false);
     }
 
     private long nanos() {
         return (firstSecond * TICKS_PER_SECOND + tick) * (1000 * MILLISECOND / TICKS_PER_SECOND);
     }
 
-    private List<BusyFleet.Request> export(int firstPod, int stride) {
+    private List<BusyFleet.Request> export(int firstPod, int stride, boolean isBehind) {
         List<BusyFleet.Request> exports = new ArrayList<>();
         ProtoWriter body = new ProtoWriter(1 << 20);
         int count = 0;
         for (int i = firstPod; i < allPods.size(); i += stride) {
             Pod pod = allPods.get(i);
-            if (pod.unsentSpans > 0) {
+            boolean waits = isBehind && pod.service.equals("auth") && pod.zone.equals(LATE_ZONE);
+            if (pod.unsentSpans > 0 && !waits) {
                 int resourceSpans = body.begin(1);
                 body.bytes(1, pod.resource.toByteArray());
                 body.bytes(2, pod.unsent.toByteArray());
@@ -218,6 +253,11 @@ final class Marketplace {
         private final String requestId = new UUID(random.nextLong(), random.nextLong()).toString();
         private final String order = "o-" + (10_000_000 + ++requests);
         private final boolean inIncident = isIncident.test(tick / TICKS_PER_SECOND);
+        private final Set<MarketFilter> filters = EnumSet.noneOf(MarketFilter.class);
+
+        /** What is still to be added to the truths of the filters, once these are known. */
+        private final List<Consumer<MarketTruth>> counts = new ArrayList<>();
+
         private String failsIn = "";
         private boolean failed;
         private long now;
@@ -232,10 +272,11 @@ final class Marketplace {
             call(ingress, root, operation);
             String route =
                     "/" + operation.service + "/" + operation.method.toLowerCase(Locale.ROOT);
+            boolean varies = troubles.names > 0 && operation.service.equals("catalog");
             span(
                     ingress,
                     SpanKind.SPAN_KIND_SERVER,
-                    "POST " + route,
+                    "POST " + route + (varies ? "/" + product() : ""),
                     start,
                     span ->
                             span.ids(id, root, 0)
@@ -256,11 +297,13 @@ final class Marketplace {
                                     .text("user_agent", "Market/5." + skewed(60) + " (Android)")
                                     .text("geo.city", city)
                                     .integer("response_size", skewed(200_000)));
-            truth.add(Sum.ROOTS_BY_NAME, "POST " + route, start, 1);
-            truth.add(Sum.ROOTS_BY_OUTCOME, failed ? "failed" : "ok", start, 1);
+            if (troubles.names == 0) {
+                truth.add(Sum.ROOTS_BY_NAME, "POST " + route, start, 1);
+            }
+            count(Sum.ROOTS_BY_OUTCOME, failed ? "failed" : "ok", start);
             String hex = HexFormat.of().formatHex(id);
             if (failed) {
-                truth.add(Sum.FAILED_ROOTS_BY_CAUSE, failsIn, start, 1);
+                count(Sum.FAILED_ROOTS_BY_CAUSE, failsIn, start);
                 if (failsIn.equals("ledger")) {
                     truth.addFailedBooking(start, hex);
                 }
@@ -271,6 +314,25 @@ final class Marketplace {
                 queue.computeIfAbsent(tick + 5 + skewed(400), _ -> new ArrayList<>())
                         .add(due -> consume(root, due));
             }
+            addCounts();
+        }
+
+        private String product() {
+            String number = String.valueOf(random.nextInt(troubles.names));
+            return troubles.words
+                    ? number.chars()
+                            .mapToObj(digit -> SYLLABLES.get(digit - '0'))
+                            .collect(Collectors.joining())
+                    : number;
+        }
+
+        private void count(Sum sum, String label, long start) {
+            counts.add(of -> of.add(sum, label, start, 1));
+        }
+
+        private void addCounts() {
+            filters.forEach(filter -> counts.forEach(count -> count.accept(truths.get(filter))));
+            counts.clear();
         }
 
         private Operation choose() {
@@ -305,6 +367,7 @@ final class Marketplace {
                                     .text("messaging.system", "kafka")
                                     .text("messaging.destination.name", "orders")
                                     .text("order.id", order));
+            addCounts();
         }
 
         /** Writes a client span, the server span below it, and all that the server does. */
@@ -322,6 +385,13 @@ final class Marketplace {
                 if (!failed) {
                     call(callee, server, next);
                 }
+            }
+            if (troubles.outage
+                    && inIncident
+                    && callee.service.equals("auth")
+                    && !callee.zone.equals(LATE_ZONE)
+                    && random.nextInt(4) > 0) {
+                failsIn = "auth";
             }
             failed |= failsIn.equals(operation.service);
             now += nanosAround(1);
@@ -353,9 +423,9 @@ final class Marketplace {
 
         private void countCall(String caller, Pod callee, long received) {
             String edge = "service:" + caller + " service:" + callee.service;
-            truth.add(Sum.CALLS_BY_EDGE, edge, received, 1);
+            count(Sum.CALLS_BY_EDGE, edge, received);
             if (failed) {
-                truth.add(Sum.FAILED_CALLS_BY_EDGE, edge, received, 1);
+                count(Sum.FAILED_CALLS_BY_EDGE, edge, received);
             }
         }
 
@@ -418,6 +488,14 @@ final class Marketplace {
             pod.unsentSpans++;
             spans++;
             truth.add(Sum.SPANS, "", start, 1);
+            for (MarketFilter filter : truths.keySet()) {
+                if (filter.matches(pod.service, merchant)) {
+                    filters.add(filter);
+                    if (kind != SpanKind.SPAN_KIND_CLIENT) {
+                        truths.get(filter).add(Sum.ENTRIES, "", start, 1);
+                    }
+                }
+            }
             if (kind == SpanKind.SPAN_KIND_SERVER) {
                 truth.add(Sum.SERVERS_BY_SERVICE, pod.service, start, 1);
                 if (failed) {

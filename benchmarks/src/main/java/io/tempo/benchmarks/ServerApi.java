@@ -56,6 +56,11 @@ final class ServerApi implements AutoCloseable {
         retriesConnections = true;
     }
 
+    /** The address of a path of the server. */
+    URI address(String path) {
+        return api.resolve(path);
+    }
+
     /** Whether the server accepts spans and queries. */
     boolean isReady() throws InterruptedException {
         HttpRequest nothing =

@@ -32,13 +32,14 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
               query_end_cutoff: 0s
             """;
 
-    private static String yaml(int httpPort, int grpcPort, int otlpPort, String processors) {
+    private static String yaml(
+            int httpPort, int grpcPort, int otlpPort, String processors, boolean isPatient) {
         return """
         multitenancy_enabled: true
         usage_report:
           reporting_enabled: false
         server:
-          http_server_write_timeout: 10m
+          %s
           http_listen_address: 127.0.0.1
           http_listen_port: %d
           grpc_listen_address: 127.0.0.1
@@ -64,7 +65,12 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
             metrics_generator:
               processors: [%s]
         """
-                .formatted(httpPort, grpcPort, otlpPort, processors);
+                .formatted(
+                        isPatient ? "http_server_write_timeout: 10m" : "",
+                        httpPort,
+                        grpcPort,
+                        otlpPort,
+                        processors);
     }
 
     /**
@@ -73,7 +79,7 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
      * @param program the server's command without a configuration: {@code java -jar tempo.jar}
      */
     static ServerSetup create(List<String> program, Path folder) throws IOException {
-        return create(program, folder, "span-metrics, service-graphs", LOCAL_STORAGE);
+        return create(program, folder, "span-metrics, service-graphs", LOCAL_STORAGE, true);
     }
 
     /**
@@ -82,6 +88,13 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
      * @param more further top-level blocks of YAML
      */
     static ServerSetup inBucket(List<String> program, Path folder, SlowBucket bucket, String more)
+            throws IOException {
+        return inBucket(program, folder, bucket, more, true);
+    }
+
+    /** Likewise; unless it is patient, the server has its default time limits. */
+    static ServerSetup inBucket(
+            List<String> program, Path folder, SlowBucket bucket, String more, boolean isPatient)
             throws IOException {
         String storage =
                 """
@@ -101,11 +114,12 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                       forcepathstyle: true
                 """
                         .formatted(bucket.port(), SlowBucket.NAME);
-        return create(program, folder, "", storage + more);
+        return create(program, folder, "", storage + more, isPatient);
     }
 
     private static ServerSetup create(
-            List<String> program, Path folder, String processors, String more) throws IOException {
+            List<String> program, Path folder, String processors, String more, boolean isPatient)
+            throws IOException {
         Path yaml = Files.createDirectories(folder).resolve("tempo.yaml").toAbsolutePath();
         List<String> command = new ArrayList<>(absolute(program));
         command.add("-config.file=" + yaml);
@@ -114,7 +128,12 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                 ServerSocket otlp = freePort()) {
             Files.writeString(
                     yaml,
-                    yaml(http.getLocalPort(), grpc.getLocalPort(), otlp.getLocalPort(), processors)
+                    yaml(
+                                    http.getLocalPort(),
+                                    grpc.getLocalPort(),
+                                    otlp.getLocalPort(),
+                                    processors,
+                                    isPatient)
                             + more);
             return new ServerSetup(command, folder, new ServerApi(uri(http), uri(otlp)));
         }

@@ -1,0 +1,115 @@
+package io.tempo.benchmarks;
+
+import io.tempo.benchmarks.HeadlessBrowser.Exchange;
+
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.DoubleSupplier;
+
+/**
+ * Opens the pages of the server's own web UI, and prints how long each takes: from its first
+ * request to its last answer.
+ *
+ * @param firstSecond when the marketplace began
+ * @param showsRequests whether to print every request too
+ */
+record MarketPages(
+        ServerApi api,
+        Marketplace market,
+        FleetSender sender,
+        long firstSecond,
+        DoubleSupplier cpuSeconds,
+        boolean showsRequests) {
+
+    private static final List<String> PAGES =
+            List.of("Search", "Errors", "Changes", "Explore", "Map");
+    private static final String WHO_IS_HIT = "Who is hit";
+
+    /** Opens each page on the last few seconds, so that the server's code is compiled. */
+    void warmUp() throws IOException, InterruptedException {
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
+            for (String page : PAGES) {
+                open(browser, page, MarketFilter.NONE, MarketQuestions.STEP);
+            }
+        }
+    }
+
+    /**
+     * Opens each page with each filter on the last so many seconds; returns how many were wrong.
+     */
+    int measure(long seconds) throws IOException, InterruptedException {
+        int faults = 0;
+        System.out.printf("%-32s      s    CPU  requests%n", "");
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
+            for (MarketFilter filter : MarketFilter.values()) {
+                for (String page : PAGES) {
+                    double cpu = cpuSeconds.getAsDouble();
+                    faults += report(page, filter, open(browser, page, filter, seconds), cpu);
+                    if (page.equals("Errors")) {
+                        cpu = cpuSeconds.getAsDouble();
+                        List<Exchange> asked = browser.click(WHO_IS_HIT);
+                        faults += asked.isEmpty() ? 0 : report(WHO_IS_HIT, filter, asked, cpu);
+                    }
+                    browser.leave();
+                }
+            }
+        }
+        return faults;
+    }
+
+    /** The range ends with the last second whose roots have all arrived, so no two are the same. */
+    private List<Exchange> open(
+            HeadlessBrowser browser, String page, MarketFilter filter, long seconds)
+            throws IOException, InterruptedException {
+        long now = Instant.now().getEpochSecond();
+        sender.awaitSent(now);
+        long end = now - LiveIncident.EXPORT_SECONDS;
+        String range = ServerApi.question(filter.query, Math.max(firstSecond, end - seconds), end);
+        return browser.open(
+                api.address(
+                        "/ui/?tenant=%s&p=%s&%s"
+                                .formatted(
+                                        DaysOfTraces.TENANT,
+                                        page.toLowerCase(Locale.ROOT),
+                                        range)));
+    }
+
+    private int report(String page, MarketFilter filter, List<Exchange> asked, double cpuBefore) {
+        double cpu = cpuSeconds.getAsDouble() - cpuBefore;
+        double began = asked.stream().mapToDouble(Exchange::began).min().orElse(0);
+        double ended = asked.stream().mapToDouble(Exchange::ended).max().orElse(0);
+        String verdict;
+        int faults = 0;
+        try {
+            MarketQuestions.require(!asked.isEmpty(), "the page has asked nothing");
+            verdict = new PageCheck(market, filter).check(asked);
+        } catch (IOException | MarketQuestions.WrongAnswerException e) {
+            verdict = e.getMessage();
+            faults = 1;
+        }
+        System.out.printf(
+                "%-32s %6.2f %6.2f  %8d  %s%n",
+                page + ", " + filter.label, ended - began, cpu, asked.size(), verdict);
+        if (showsRequests) {
+            asked.stream()
+                    .sorted(Comparator.comparingDouble(Exchange::ended))
+                    .forEach(
+                            one ->
+                                    System.out.printf(
+                                            "    %6.2f to %6.2f  %s%n",
+                                            one.began() - began,
+                                            one.ended() - began,
+                                            URLDecoder.decode(
+                                                    one.uri()
+                                                            .toString()
+                                                            .replaceFirst(".*?/api/", ""),
+                                                    StandardCharsets.UTF_8)));
+        }
+        return faults;
+    }
+}

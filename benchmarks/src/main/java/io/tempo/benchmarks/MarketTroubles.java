@@ -1,0 +1,28 @@
+package io.tempo.benchmarks;
+
+import picocli.CommandLine.Option;
+
+/** Options that make the {@link Marketplace} harder to answer for. */
+final class MarketTroubles {
+
+    @Option(
+            names = "--backlog",
+            description =
+                    "in an incident, a third of the pods of auth export only every 30 seconds")
+    boolean backlog;
+
+    @Option(names = "--outage", description = "in an incident, half of all requests fail in auth")
+    boolean outage;
+
+    @Option(
+            names = "--names",
+            paramLabel = "N",
+            description = "the roots of three requests in ten have one of N names, such as 100000")
+    int names;
+
+    @Option(
+            names = "--words",
+            description =
+                    "these names differ in a word, which no mask removes, and not in a number")
+    boolean words;
+}
