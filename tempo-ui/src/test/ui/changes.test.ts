@@ -1,4 +1,4 @@
-import type { Series } from '../../main/ui/api/metrics';
+import type { FieldValues } from '../../main/ui/api/changes';
 import { FAILED_REQUESTS } from '../../main/ui/query/conditions';
 import { sidesOf } from '../../main/ui/query/sides';
 import type { View } from '../../main/ui/state/url';
@@ -35,41 +35,30 @@ test('the results of a search for errors are compared with traces outside of it'
   equal(sides({ q: '{ status = error } !<< { status = error }' })[1], '{ } 1000-5000');
 });
 
-/** The result of `compare`, from counts by field and value. */
-function counted(fields: Record<string, Record<string, number>>): Series[] {
-  const one = (type: string, key: string, text: string, value: number): Series => ({
-    labels: [
-      { key: '__meta_type', value: { stringValue: type } },
-      { key, value: { stringValue: text } },
-    ],
-    value,
-  });
-  return Object.entries(fields).flatMap(([key, values]) => [
-    one(
-      'selection_total',
-      key,
-      'nil',
-      Object.values(values).reduce((sum, count) => sum + count),
-    ),
-    ...Object.entries(values).map(([text, count]) => one('selection', key, text, count)),
-  ]);
+/** The fields of a side, from counts by field and value. */
+function counted(fields: Record<string, Record<string, number>>): FieldValues[] {
+  return Object.entries(fields).map(([key, values]) => ({
+    key,
+    spans: Object.values(values).reduce((sum, count) => sum + count),
+    values: Object.entries(values).map(([value, spans]) => ({ value, literal: JSON.stringify(value), spans })),
+  }));
 }
 
-test('fields are ranked by how far their shares differ, without the selection in the baseline', () => {
+test('fields are ranked by how far their shares differ', () => {
   const selection = counted({ name: { GET: 5, POST: 5 }, 'span.with blank': { x: 5 }, kind: { server: 10 } });
-  const all = counted({ name: { GET: 55, POST: 55 }, 'span.with blank': { x: 5 }, kind: { server: 10, client: 100 } });
-  const { selected, others, differences } = comparisonOf(selection, all, true);
+  const rest = counted({ name: { GET: 50, POST: 50 }, kind: { client: 100 } });
+  const { selected, others, differences } = comparisonOf(selection, rest);
   equal([selected, others], [10, 100]);
   equal(
     differences.map(({ field, distance, values }) => [field, distance, values[0]]),
     [
-      ['kind', 1, { text: 'server', literal: 'server', selected: 1, others: 0 }],
+      ['kind', 1, { text: 'server', literal: '"server"', selected: 1, others: 0 }],
       ['span."with blank"', 0.5, { text: 'x', literal: '"x"', selected: 0.5, others: 0 }],
     ],
   );
 });
 
-const operation = { service: 'cart', name: 'GET /cart', conditions: [] };
+const operation = { service: 'cart', operation: 'GET /cart', query: '' };
 
 test('the version leads its card; outcomes, threads and chance come last', () => {
   const ids = (first: number) => Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`id-${first + i}`, 1]));
@@ -83,10 +72,7 @@ test('the version leads its card; outcomes, threads and chance come last', () =>
       'resource.service.version': { [`1.${n}`]: 40 },
       'span.tenant': tenants,
     });
-  const found = ranked(
-    [{ operation, ...comparisonOf(side(1, { a: 30, b: 10 }), side(0, { a: 5, b: 35 }), false) }],
-    [],
-  );
+  const found = ranked([{ operation, ...comparisonOf(side(1, { a: 30, b: 10 }), side(0, { a: 5, b: 35 })) }], []);
   equal(
     found.map(({ field, isTelling }) => [field, isTelling]),
     [
@@ -105,5 +91,5 @@ test('the version leads its card; outcomes, threads and chance come last', () =>
 
 test('an operation without other spans is not compared', () => {
   const spans = counted({ 'span.tenant': { a: 30 } });
-  equal(ranked([{ operation, ...comparisonOf(spans, spans, true) }], []), []);
+  equal(ranked([{ operation, ...comparisonOf(spans, []) }], []), []);
 });

@@ -1,18 +1,20 @@
+import { ROOT, TOP } from '../../main/ui/query/conditions';
 import { durationLiteral, zoomed } from '../../main/ui/query/selection';
-import { cellsOf, halved } from '../../main/ui/views/search/density';
+import { cellsOf, gridOf, halved } from '../../main/ui/views/search/density';
 import { equal, test } from './testing';
 
+const SPANS = { field: 'duration' } as const;
 const SLOW = { from: 0, to: 1, over: 2 ** 28, upTo: 2 ** 29 };
 
 test('a selection narrows the durations of a query', () => {
-  equal(zoomed('', 'duration', SLOW), '{ duration > 268ms && duration <= 537ms }');
+  equal(zoomed('', SPANS, SLOW), '{ duration > 268ms && duration <= 537ms }');
   equal(
-    zoomed('{ name = "a" && duration >= 100ms }', 'duration', { from: 0, to: 1, over: 2e9 }),
+    zoomed('{ name = "a" && duration >= 100ms }', SPANS, { from: 0, to: 1, over: 2e9 }),
     '{ name = "a" && duration > 2s }',
   );
-  equal(zoomed('{ duration >= 1s }', 'duration', { from: 0, to: 1 }), '{ duration >= 1s }');
+  equal(zoomed('{ duration >= 1s }', SPANS, { from: 0, to: 1 }), '{ duration >= 1s }');
   equal(
-    zoomed('{ a = 1 } >> { b = 2 }', 'duration', SLOW),
+    zoomed('{ a = 1 } >> { b = 2 }', SPANS, SLOW),
     '{ a = 1 } >> { b = 2 } | { duration > 268ms && duration <= 537ms }',
   );
   equal(
@@ -56,4 +58,26 @@ test('600 ms and 1 s get rows of their own', () => {
     { column: 0, row: 2, spans: 7, failed: 1 },
     { column: 0, row: 3, spans: 2, failed: 2 },
   ]);
+});
+
+test('a selection of requests names their span once', () => {
+  for (const span of [ROOT, TOP]) {
+    const once = zoomed('', { field: 'duration', span }, SLOW);
+    equal(zoomed(once, { field: 'duration', span }, SLOW), once);
+  }
+  equal(
+    zoomed('', { field: 'duration', span: ROOT }, SLOW),
+    '{ nestedSetParent < 0 && duration > 268ms && duration <= 537ms }',
+  );
+});
+
+test('a request is in the row of its bin, and one without a duration in the lowest', () => {
+  const cells = [
+    { step: 1, bin: 57, requests: 3, failed: 1 },
+    { step: 0, bin: 0, requests: 2, failed: 0 },
+  ];
+  const grid = gridOf({ cells, startUnixMs: 10_000, stepMs: 5000 }, { start: 10, end: 17 });
+  equal(grid.times, [10_000, 15_000, 18_000]);
+  equal(grid.durations.slice(grid.cells[0]!.row).slice(0, 2), [2 ** 28, 2 ** 28.5]);
+  equal(grid.cells[1]!.row, 0);
 });

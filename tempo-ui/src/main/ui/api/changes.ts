@@ -20,6 +20,8 @@ export interface Finding {
   operation: string;
   kind: 'slower' | 'errors' | 'more_calls' | 'fewer_calls' | 'faster' | 'fewer_errors';
   text: string;
+  /** Of the example of a finding about errors. */
+  message: string;
   /** Ids in the tree. */
   nodes: number[];
   /** Selects its spans. */
@@ -58,11 +60,27 @@ export interface CallNode {
 
 export interface SideFigures {
   sample: Sample;
-  /** As `sample.total`, without the weights of sampling thresholds. */
-  storedTraces: number;
+
   failedShare: number;
   medianMs: number;
   p95Ms: number;
+}
+
+/** How many spans have a field, and its most frequent values. Lists and the like have no literal. */
+export interface FieldValues {
+  key: string;
+  spans: number;
+  values: { value: string; literal: string | null; spans: number }[];
+}
+
+/** The fields of an operation's spans in a sample of each side. */
+export interface OperationValues {
+  service: string;
+  operation: string;
+  /** Selects its spans. */
+  query: string;
+  current: FieldValues[];
+  baseline: FieldValues[];
 }
 
 /** The response of `/api/changes`. */
@@ -70,6 +88,8 @@ export interface Changes {
   /** The most important first. */
   findings: Finding[];
   omittedFindings: number;
+  /** Of the leading operations, if they were asked for. */
+  values: OperationValues[];
   current: SideFigures;
   baseline: SideFigures;
   /** Depth first. */
@@ -78,7 +98,7 @@ export interface Changes {
   warnings: string[];
 }
 
-export function changesOf({ current, baseline }: Sides, signal: AbortSignal): Promise<Changes> {
+export function changesOf({ current, baseline }: Sides, signal: AbortSignal, withValues = false): Promise<Changes> {
   return askJson(
     'api/changes',
     {
@@ -87,8 +107,8 @@ export function changesOf({ current, baseline }: Sides, signal: AbortSignal): Pr
       baselineQ: baseline.query,
       baselineStart: baseline.range.start,
       baselineEnd: baseline.range.end,
-      // The page compares all attributes itself, while it shows the findings.
       attributes: 'false',
+      values: withValues ? 'true' : undefined,
     },
     signal,
   );

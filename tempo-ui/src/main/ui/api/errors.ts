@@ -2,7 +2,7 @@ import type { Range } from '../state/range';
 import { askJson } from './client';
 import { stepOf } from './metrics';
 
-/** How many of the matching traces the server has read. If it took a sample, all counts are estimates. */
+/** How many of the matching traces the server has read. The total is an estimate if it took a sample. */
 export interface Sample {
   traces: number;
   total: number;
@@ -39,6 +39,8 @@ export interface ErrorGroup {
   background: number;
   /** Whether it has only those, or stands for the refusals without a route. */
   noise: boolean;
+  /** Whether its numbers of requests come from a sample. */
+  estimated: boolean;
   /** Against the time before. */
   trend: 'new' | 'growing' | '';
   /** Requests in each step. */
@@ -62,7 +64,8 @@ export interface ErrorGroups {
   backgroundTraces: number;
   /** Those that are in no group because the span in which their error began has not arrived. */
   incompleteRequests: number;
-  sample: Sample;
+  /** Whether some of these figures come from a sample. */
+  estimated: boolean;
   omittedGroups: number;
   warnings: string[];
   /** New and growing ones first, then those that fail requests; noise last. */

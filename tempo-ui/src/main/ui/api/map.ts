@@ -23,6 +23,8 @@ export interface Edge {
   p95Ms: number;
   /** Whether only span links show it. Then it has no figures. */
   linked: boolean;
+  /** Whether its figures come in part from a sample. */
+  estimated: boolean;
   /** Selects one span for each call. */
   condition: string;
 }
@@ -35,22 +37,7 @@ export interface Graph {
   warnings: string[];
 }
 
-/** The map of the traces that a query finds. Links need a scan, so `show` first gets it without them. */
-export async function mapOf(
-  q: string,
-  range: Range,
-  signal: AbortSignal,
-  show: (interim: Graph) => void,
-): Promise<Graph> {
-  const calls = await askJson<Graph>('api/map', { q, ...range, links: 'false' }, signal);
-  show(calls);
-  const links = await askJson<Graph>('api/map', { q, ...range, calls: 'false' }, signal);
-  return {
-    nodes: [...calls.nodes, ...links.nodes.filter(({ id }) => !calls.nodes.some((node) => node.id === id))],
-    edges: [
-      ...calls.edges,
-      ...links.edges.filter(({ from, to }) => !calls.edges.some((edge) => edge.from === from && edge.to === to)),
-    ],
-    warnings: [...new Set([...calls.warnings, ...links.warnings])],
-  };
+/** The map of the traces that a query finds. */
+export function mapOf(q: string, range: Range, signal: AbortSignal): Promise<Graph> {
+  return askJson('api/map', { q, ...range }, signal);
 }

@@ -115,6 +115,11 @@ export function count(number: number, one: string, many = `${one}s`): string {
   return `${number.toLocaleString('en')} ${number === 1 ? one : many}`;
 }
 
+/** Marks the text of a figure if it is an estimate. The server has rounded it to the digits that it knows. */
+export function about(isEstimate: boolean | undefined, text: string): string {
+  return isEstimate ? `about ${text}` : text;
+}
+
 /** Truncates a text to a maximum length. The middle is removed, because values often differ only at their ends. */
 export function shortened(text: string, most: number): string {
   return text.length > most ? `${text.slice(0, Math.ceil(most / 2) - 1)}…${text.slice(-Math.floor(most / 2))}` : text;

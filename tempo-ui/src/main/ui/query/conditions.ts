@@ -15,14 +15,6 @@ export const TRACE_FAILED: Condition = { ...FAILED, field: 'trace:outcome' };
 export const FULL_SERVICE = 'span:service';
 export const OPERATION = 'span:operation';
 
-/** Selects the spans of an operation that the server has named. A service may be named with its namespace. */
-export function operationConditions(service: string, operation: string): Condition[] {
-  const named = (field: string, text: string) => ({ field, operator: '=', value: JSON.stringify(text) });
-  const plain = named('resource.service.name', service);
-  const either = `(${conditionText(named(FULL_SERVICE, service))} || ${conditionText(plain)})`;
-  return [service.includes('/') ? { field: '', operator: '', value: either } : plain, named(OPERATION, operation)];
-}
-
 /** Whether a condition asks for spans with errors, by their outcome or by their status. */
 export function isFailure(condition: Condition): boolean {
   return [conditionText(FAILED), 'status = error'].includes(conditionText(condition));
@@ -30,15 +22,17 @@ export function isFailure(condition: Condition): boolean {
 
 export const ROOT: Condition = { field: 'nestedSetParent', operator: '<', value: '0' };
 
-/** Selects exactly one span of each trace: the root, or if that is missing the first span below it. */
-export const ONE_PER_TRACE =
-  'nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = "" && trace:rootService = "")';
+/**
+ * As {@link ROOT}, but in a trace whose root belongs to a gateway and never arrives it selects the first span below
+ * that. This joins split traces, which is slow.
+ */
+export const TOP: Condition = {
+  field: '',
+  operator: '',
+  value: '(nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = "" && trace:rootService = ""))',
+};
 
-/** As {@link ROOT}, but also in traces whose root belongs to a gateway and never arrives. */
-export const TOP: Condition = { field: '', operator: '', value: `(${ONE_PER_TRACE})` };
-
-/** Selects the top spans of the requests that failed. */
-export const FAILED_REQUESTS = queryOf([TRACE_FAILED, TOP]);
+export const FAILED_REQUESTS = queryOf([TRACE_FAILED]);
 
 const SAME: Record<string, string> = {
   'span:name': 'name',
@@ -114,8 +108,17 @@ export function wantsTraces(query: string): boolean {
   const isOfTrace = ({ field, value }: Condition) =>
     value === TOP.value ||
     /^(trace:|traceDuration$|root)/.test(field) ||
-    (ofRoots && [ROOT.field, FAILED.field, 'status'].includes(field));
+    (ofRoots && [ROOT.field, FAILED.field, 'status', 'duration'].includes(field));
   return columns.length === 0 && (conditions?.every(isOfTrace) ?? false);
+}
+
+/** Whether a query only tests each span by itself, and so finds the same spans in the parts of a split trace. */
+export function testsSingleSpans(query: string): boolean {
+  const ofOthers =
+    /^(trace(:|Duration)|root|parent\.|nestedSetLeft|nestedSetRight|words$|span:(childCount|parent|call))/;
+  return (
+    filterOf(query) !== undefined && !wordsOf(query).some(({ kind, text }) => kind === 'word' && ofOthers.test(text))
+  );
 }
 
 /** Narrows a query with additional conditions. */

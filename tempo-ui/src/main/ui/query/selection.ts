@@ -12,21 +12,32 @@ export interface Selection {
   upTo?: number;
 }
 
+/** What a chart has on its vertical axis. */
+export interface Axis {
+  field: 'duration' | 'trace:duration';
+  /** Selects the one span of a trace whose duration it is; absent if any matching span counts. */
+  span?: Condition;
+}
+
 /** The duration bounds as conditions. */
-function durationConditions(field: string, { over, upTo }: Selection): Condition[] {
-  return [
+function durationConditions({ field, span }: Axis, { over, upTo }: Selection): Condition[] {
+  const bounds = [
     ...(over === undefined ? [] : [{ field, operator: '>', value: durationLiteral(over, Math.floor) }]),
     ...(upTo === undefined ? [] : [{ field, operator: '<=', value: durationLiteral(upTo, Math.ceil) }]),
   ];
+  return span && bounds.length > 0 ? [span, ...bounds] : bounds;
 }
 
 /** The parameters of the page that compares a selection with the rest. */
-export function selectionParameters(field: string, selection: Selection): View {
+export function selectionParameters(axis: Axis, selection: Selection): View {
+  const start = Math.floor(selection.from / 1000);
+  // Requests are counted up to and including the last second of a range.
+  const end = Math.max(start + 1, Math.ceil(selection.to / 1000) - (axis.span ? 1 : 0));
   return {
     against: 'rest',
-    sel: queryOf(durationConditions(field, selection)) || '{ }',
-    selstart: String(Math.floor(selection.from / 1000)),
-    selend: String(Math.ceil(selection.to / 1000)),
+    sel: queryOf(durationConditions(axis, selection)) || '{ }',
+    selstart: String(start),
+    selend: String(end),
   };
 }
 
@@ -42,14 +53,17 @@ export function boundsIn(filter: string, field: string): Pick<Selection, 'over' 
 }
 
 /** Narrows a query to a selection. Wider bounds on the same field are removed. */
-export function zoomed(query: string, field: string, selection: Selection): string {
-  const added = durationConditions(field, selection);
+export function zoomed(query: string, axis: Axis, selection: Selection): string {
+  const added = durationConditions(axis, selection);
   const stages = stagesOf(query);
   const conditions = conditionsOf(stages.spans);
   if (!conditions || added.length === 0) {
     return added.length > 0 ? narrowed(query, ...added) : query;
   }
-  const same = (one: Condition) => added.some(({ operator }) => one.field === field && one.operator[0] === operator[0]);
+  const same = (one: Condition) =>
+    added.some(({ field, operator, value }) =>
+      field ? one.field === field && one.operator[0] === operator[0] : one.value === value,
+    );
   return written({ ...stages, spans: queryOf([...conditions.filter((one) => !same(one)), ...added]) });
 }
 

@@ -52,15 +52,31 @@ export async function fitted(spans: string, range: Range, signal: AbortSignal): 
 
 /** Asks for series, and again for a part of the range as long as they fill under a quarter of it. */
 export async function fittedSeries(
-  range: Range,
+  asked: Range,
   ask: (part: Range) => Promise<MetricsAnswer>,
   shortestSeconds = SHORTEST_SECONDS,
 ): Promise<{ range: Range; series: Series[] }> {
-  const { series = [] } = await ask(range);
-  const part = occupied(series, range);
+  const { range, answer } = await fittedAnswer(
+    asked,
+    ask,
+    ({ series = [] }, part) => occupied(series, part),
+    shortestSeconds,
+  );
+  return { range, series: answer.series ?? [] };
+}
+
+/** As {@link fittedSeries}, for any answer of which `filled` says what part of its range has data. */
+export async function fittedAnswer<T>(
+  range: Range,
+  ask: (part: Range) => Promise<T>,
+  filled: (answer: T, asked: Range) => Range | undefined,
+  shortestSeconds: number,
+): Promise<{ range: Range; answer: T }> {
+  const answer = await ask(range);
+  const part = filled(answer, range);
   if (!part || stepOf(range) === 1 || 4 * Math.max(shortestSeconds, part.end - part.start) >= range.end - range.start) {
-    return { range, series };
+    return { range, answer };
   }
   const start = Math.max(range.start, Math.min(part.start, part.end - shortestSeconds));
-  return fittedSeries({ start, end: part.end }, ask, shortestSeconds);
+  return fittedAnswer({ start, end: part.end }, ask, filled, shortestSeconds);
 }

@@ -1,11 +1,11 @@
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 
 import type { Changes, Sides } from '../../api/changes';
 import { count, shortened } from '../../parts/format';
-import { Problem } from '../../parts/Parts';
+
 import { ShareCard, withoutScope } from '../../parts/ShareCard';
-import { queryOf } from '../../query/conditions';
-import { useAnswer } from '../../state/answer';
+import { narrowed } from '../../query/conditions';
+
 import { linkTo, type View } from '../../state/url';
 import { attributesOf, LEAST_EVIDENCE, type AttributeDifference } from './attributes';
 
@@ -16,28 +16,20 @@ const MOST_DUPLICATES = 3;
 interface Props {
   changes: Changes;
   sides: Sides;
-  /** Whether the baseline contains the current side. */
-  overlap: boolean;
+
   view: View;
 }
 
 /** The attributes in which the two sides differ, in the operations that changed. */
-export function DifferingAttributes({ changes, sides, overlap, view }: Props) {
+export function DifferingAttributes({ changes, sides, view }: Props) {
   const [all, setAll] = useState(false);
-  const { value, failure, running, isInterim } = useAnswer<AttributeDifference[]>(
-    (signal, show) => attributesOf(sides, overlap, changes, signal, show),
-    [changes],
-  );
-  const found = value?.slice(0, MOST) ?? [];
+  const found = useMemo(() => attributesOf(sides, changes).slice(0, MOST), [changes]);
   const shown = all ? found : found.filter(({ isTelling }) => isTelling).slice(0, AT_FIRST);
   return (
-    <section class={running && !isInterim ? 'attributes older' : 'attributes'}>
+    <section class="attributes">
       <h2>Attributes that differ</h2>
-      {failure !== undefined && <Problem failure={failure} part="Not compared" />}
-      {failure === undefined && (running || shown.length === 0) && (
-        <p class="hint">
-          {running ? 'Comparing …' : 'No attribute sets the two sides apart, beyond chance and the outcome itself.'}
-        </p>
+      {shown.length === 0 && (
+        <p class="hint">No attribute sets the two sides apart, beyond chance and the outcome itself.</p>
       )}
       <div class="differences">
         {shown.map((difference) => (
@@ -64,13 +56,13 @@ function Card({ difference, view: { since, start, end } }: { difference: Attribu
     ),
   ];
   const search = (value: string) =>
-    linkTo({ since, start, end, q: queryOf([...operation.conditions, { field, operator: '=', value }]) });
+    linkTo({ since, start, end, q: narrowed(operation.query, { field, operator: '=', value }) });
   return (
     <ShareCard
       title={withoutScope(field)}
       mark={evidence < LEAST_EVIDENCE ? 'may be chance' : undefined}
       notes={[
-        `${operation.service} ${shortened(operation.name, 48)} · ${selected.toLocaleString('en')} against ${count(others, 'span')}`,
+        `${operation.service} ${shortened(operation.operation, 48)} · ${selected.toLocaleString('en')} against ${count(others, 'span')}`,
         ...(likewise.length > 0
           ? [
               `Likewise ${likewise.slice(0, MOST_DUPLICATES).join(', ')}${likewise.length > MOST_DUPLICATES ? `, and ${likewise.length - MOST_DUPLICATES} more` : ''}`,

@@ -4,7 +4,7 @@ import { valuesOf } from '../../api/traffic';
 import { visible } from '../../api/values';
 import { duration, time } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
-import { FAILED_REQUESTS, narrowed, TOP, wantsTraces } from '../../query/conditions';
+import { FAILED_REQUESTS, narrowed, queryOf, ROOT, TOP, wantsTraces } from '../../query/conditions';
 import { durationLiteral } from '../../query/selection';
 import { againstOf, isEarlierTime, selectedRange, selectionFilter, type Against } from '../../query/sides';
 import { selecting } from '../../query/spanFilters';
@@ -84,16 +84,15 @@ function Selection({ view, range }: { view: View; range: Range }) {
   const filter = selectionFilter(view);
   const slowest = async () => {
     const spans = selecting(view.q ?? '');
-    const ofTraces = wantsTraces(spans);
-    const field = ofTraces ? 'trace:duration' : 'duration';
-    const [p95] = await valuesOf(
-      `${ofTraces ? narrowed(spans, TOP) : spans} | quantile_over_time(${field}, .95)`,
-      range,
-    );
-    change({
-      sel: `{ ${field} > ${durationLiteral(1e9 * Number(p95?.value ?? 0), Math.floor)} }`,
-      ...WHOLE_TIME,
-    });
+    // Without any roots, the top spans are the requests.
+    for (const among of wantsTraces(spans) ? [[ROOT], [TOP]] : [[]]) {
+      const [p95] = await valuesOf(`${narrowed(spans, ...among) || '{ }'} | quantile_over_time(duration, .95)`, range);
+      if (Number(p95?.value) > 0) {
+        const value = durationLiteral(1e9 * Number(p95!.value), Math.floor);
+        change({ sel: queryOf([...among, { field: 'duration', operator: '>', value }]), ...WHOLE_TIME });
+        return;
+      }
+    }
   };
   return (
     <form

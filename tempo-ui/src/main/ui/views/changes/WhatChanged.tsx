@@ -1,12 +1,12 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { changesOf, type SideFigures } from '../../api/changes';
-import { amount, count, duration } from '../../parts/format';
+import { about, amount, count, duration } from '../../parts/format';
 import { Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { QueryBar } from '../../query/QueryBar';
 import { againstOf, sidesOf } from '../../query/sides';
-import { fitted, hasPipe, selecting } from '../../query/spanFilters';
+import { fitted, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
 import { rangeOf, type Range } from '../../state/range';
 import { useView, type View } from '../../state/url';
@@ -46,7 +46,7 @@ function Comparison({ address, range }: { address: View; range: Range }) {
     against === 'version' && !address.service ? { ...address, ...parametersOf(releases.value?.[0]) } : address;
   const sides = sidesOf(view, range);
   const { value, failure, running } = useAnswer(
-    async (signal) => sides && { sides, overlap: against === 'rest', changes: await changesOf(sides, signal) },
+    async (signal) => sides && { sides, changes: await changesOf(sides, signal, true) },
     [JSON.stringify(sides), range],
   );
   const isComparable = value && value.changes.current.sample.traces > 0 && value.changes.baseline.sample.traces > 0;
@@ -81,12 +81,7 @@ function Comparison({ address, range }: { address: View; range: Range }) {
       />
       {isComparable && (
         <div class={running ? 'comparison older' : 'comparison'}>
-          {/* After a pipeline, TraceQL reaches only the selected spans, and not the rest of their traces. */}
-          {value.overlap && hasPipe(value.sides.current.query) ? (
-            <p class="hint">Attributes are compared only for a query that is a list of conditions.</p>
-          ) : (
-            <DifferingAttributes {...value} view={view} />
-          )}
+          <DifferingAttributes {...value} view={view} />
           <CallTree key={JSON.stringify(value.sides)} changes={value.changes} />
         </div>
       )}
@@ -103,16 +98,14 @@ function SideSummary({
   name: string;
   figures: SideFigures;
 }) {
-  const traces = sample.sampled
-    ? `a sample of ${sample.traces.toLocaleString('en')} of about ${count(sample.total, 'trace')}`
-    : count(sample.traces, 'trace');
   return (
     <p class="keys">
       <i class={look} />
       <span>
-        <b>{name}</b> {traces}
-        {sample.traces > 0 &&
-          ` · ${amount(failedShare, 'share')} failed · median ${duration(1e6 * medianMs)} · p95 ${duration(1e6 * p95Ms)}`}
+        <b>{name}</b>{' '}
+        {sample.traces === 0
+          ? 'no requests'
+          : `${amount(failedShare, 'share')} failed of ${about(sample.sampled, count(sample.total, 'request'))} · median ${duration(1e6 * medianMs)} · p95 ${duration(1e6 * p95Ms)}`}
       </span>
     </p>
   );

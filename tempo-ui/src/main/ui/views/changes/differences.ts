@@ -1,6 +1,6 @@
-import { labelLiteral, labelOf, type Series } from '../../api/metrics';
+import type { FieldValues } from '../../api/changes';
 import { fieldName } from '../../api/tags';
-import { textOf } from '../../api/values';
+
 import { certainExcess } from '../../parts/shares';
 
 /** A value of a field, and its share among the selected and among the other spans, from 0 to 1. */
@@ -31,45 +31,21 @@ export interface Comparison {
 
 const NEGLIGIBLE = 0.02;
 
-/** How often the values of each field occur among some spans. */
-type Counts = Map<string, { total: number; values: Map<string, { text: string; literal?: string; count: number }> }>;
-
-/** Reads the result of a `compare` that selects all spans. */
-function countsIn(series: Series[]): Counts {
-  const fields: Counts = new Map();
-  for (const one of series) {
-    const meta = labelOf(one, '__meta_type');
-    const label = one.labels?.find(({ key }) => key !== '__meta_type');
-    if (label && (meta === 'selection' || meta === 'selection_total')) {
-      const field = fields.get(label.key) ?? { total: 0, values: new Map() };
-      fields.set(label.key, field);
-      const [text, literal, count] = [textOf(label.value), labelLiteral(label), Number(one.value ?? 0)];
-      if (meta === 'selection') {
-        field.values.set(literal ?? text, { text, literal, count });
-      } else {
-        field.total = count;
+/** Compares the values of two sets of spans by field, largest difference first. */
+export function comparisonOf(first: FieldValues[], second: FieldValues[]): Comparison {
+  const fields = [...new Set([...first, ...second].map(({ key }) => key))].map((key) => {
+    const [a, b] = [first, second].map((side) => side.find((field) => field.key === key));
+    const values = new Map<string, Share>();
+    for (const [side, field] of [
+      ['selected', a],
+      ['others', b],
+    ] as const) {
+      for (const { value: text, literal, spans } of field?.values ?? []) {
+        const share = values.get(literal ?? text) ?? { text, literal: literal ?? undefined, selected: 0, others: 0 };
+        values.set(literal ?? text, { ...share, [side]: spans });
       }
     }
-  }
-  return fields;
-}
-
-/**
- * Compares the values of two sets of spans by field, largest difference first.
- *
- * @param overlap whether the second set contains the first, which is then taken out of it
- */
-export function comparisonOf(first: Series[], second: Series[], overlap: boolean): Comparison {
-  const [ofFirst, ofSecond] = [countsIn(first), countsIn(second)];
-  const sidesOf = (selected = 0, all = 0) => ({ selected, others: Math.max(0, overlap ? all - selected : all) });
-  const fields = [...new Set([...ofFirst.keys(), ...ofSecond.keys()])].map((key) => {
-    const [a, b] = [ofFirst.get(key), ofSecond.get(key)];
-    const values = [...new Map([...(b?.values ?? []), ...(a?.values ?? [])])].map(([id, { text, literal }]): Share => ({
-      text,
-      literal,
-      ...sidesOf(a?.values.get(id)?.count, b?.values.get(id)?.count),
-    }));
-    return { key, totals: sidesOf(a?.total, b?.total), values };
+    return { key, totals: { selected: a?.spans ?? 0, others: b?.spans ?? 0 }, values: [...values.values()] };
   });
   // The span totals come from fields that all spans have.
   const most = (side: 'selected' | 'others') => Math.max(0, ...fields.map(({ totals }) => totals[side]));

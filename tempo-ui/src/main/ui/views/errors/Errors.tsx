@@ -1,9 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import { errorGroupsOf, type ErrorGroup } from '../../api/errors';
+import { errorGroupsOf, type ErrorGroup, type ErrorGroups } from '../../api/errors';
 import { visible } from '../../api/values';
 import { simpleName, withPeer } from '../../parts/Failure';
-import { count, shortened, time } from '../../parts/format';
+import { about, count, shortened, time } from '../../parts/format';
 import { Service, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { stagesOf } from '../../query/stages';
@@ -26,7 +26,7 @@ export function Errors() {
   useEffect(() => {
     document.title = 'Errors – tempo';
   }, []);
-  const about = value?.sample.sampled ? 'about ' : '';
+
   return (
     <>
       <QueryBar view={view} action="Show" failure={failure} onAgain={() => setAgain((n) => n + 1)} />
@@ -39,21 +39,7 @@ export function Errors() {
       {value && value.groups.length > 0 && (
         <>
           <div class="summary">
-            <p role="status">
-              <b>{`${about}${count(value.failedRequests, 'request')} failed`}</b>
-              {value.refusedRequests > 0 && ` · ${about}${value.refusedRequests.toLocaleString('en')} refused`}
-              {value.cancelledRequests > 0 && ` · ${about}${value.cancelledRequests.toLocaleString('en')} cancelled`}
-              {value.undecidedRequests > 0 &&
-                ` · ${about}${value.undecidedRequests.toLocaleString('en')} with errors of unknown effect`}
-              {value.handledRequests > 0 &&
-                ` · ${about}${value.handledRequests.toLocaleString('en')} had only handled errors`}
-              {value.backgroundTraces > 0 && ` · ${about}${count(value.backgroundTraces, 'call')} in the background`}
-              {value.incompleteRequests > 0 &&
-                ` · ${value.incompleteRequests.toLocaleString('en')} lack the span of their cause`}
-              {` · ${about && 'at least '}${count(value.groups.length + value.omittedGroups, 'kind')} of error`}
-              {value.omittedGroups > 0 && `, the first ${value.groups.length} are listed`}
-              {about && ` · reasons from a sample of ${count(value.sample.traces, 'trace')}`}
-            </p>
+            <Totals errors={value} />
           </div>
           <ol class={running ? 'error-groups older' : 'error-groups'}>
             {value.groups.map((group) => (
@@ -69,6 +55,27 @@ export function Errors() {
         </div>
       )}
     </>
+  );
+}
+
+function Totals({ errors }: { errors: ErrorGroups }) {
+  const others = {
+    refused: errors.refusedRequests,
+    cancelled: errors.cancelledRequests,
+    'with errors of unknown effect': errors.undecidedRequests,
+    'had only handled errors': errors.handledRequests,
+    'in the background': errors.backgroundTraces,
+    'lack the span of their cause': errors.incompleteRequests,
+  };
+  return (
+    <p role="status">
+      <b>{`${about(errors.estimated, count(errors.failedRequests, 'request'))} failed`}</b>
+      {Object.entries(others).map(
+        ([text, requests]) => requests > 0 && ` · ${about(errors.estimated, requests.toLocaleString('en'))} ${text}`,
+      )}
+      {` · ${count(errors.groups.length + errors.omittedGroups, 'kind')} of error`}
+      {errors.omittedGroups > 0 && `, the first ${errors.groups.length} are listed`}
+    </p>
   );
 }
 
@@ -115,9 +122,12 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
         href={linkTo(spans)}
         title="Requests with this error, by what it did to them. A request can have several errors."
       >
-        {group.failed > 0 && <b class="wrongs">{`${group.failed.toLocaleString('en')} failed`}</b>}
+        {group.failed > 0 && (
+          <b class="wrongs">{`${about(group.estimated, group.failed.toLocaleString('en'))} failed`}</b>
+        )}
         {Object.entries(others).map(
-          ([outcome, requests]) => requests > 0 && <span>{`${requests.toLocaleString('en')} ${outcome}`}</span>,
+          ([outcome, requests]) =>
+            requests > 0 && <span>{`${about(group.estimated, requests.toLocaleString('en'))} ${outcome}`}</span>,
         )}
       </a>
       <Trend counts={group.counts} range={range} />

@@ -8,7 +8,7 @@ import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
 import { OnlyTheLast, Problem } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
-import { FAILED, FULL_SERVICE, narrowed } from '../../query/conditions';
+import { FAILED, FULL_SERVICE, narrowed, testsSingleSpans } from '../../query/conditions';
 import { QueryBar } from '../../query/QueryBar';
 import { alsoWith, fittedSeries, leavesSpansOpen, REQUESTS, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
@@ -43,9 +43,11 @@ function Measures({ view, range }: { view: View; range: Range }) {
   const query = view.q ?? '';
   const of = view.of ?? (leavesSpansOpen(query) ? 'requests' : 'spans');
   const spans = of === 'requests' ? alsoWith(query, REQUESTS) : selecting(query);
+  // Rows narrow the query by the server's names, which need no join of split traces either.
+  const joins = `join=${!testsSingleSpans(query)}`;
   const { value, failure, running } = useAnswer(
     async (signal) => {
-      const ask = (part: Range) => seriesOf(`${spans} | rate() with (exemplars=false)`, part, signal);
+      const ask = (part: Range) => seriesOf(`${spans} | rate() with (exemplars=false, ${joins})`, part, signal);
       // A range that the user has chosen stays as it is.
       const rate = await fittedSeries(range, ask, view.start ? Infinity : undefined);
       return { ...rate, spans, all: spansIn(rate.series[0] ?? {}, rate.range) };
@@ -105,7 +107,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
               />
               <Measure
                 title="Errors"
-                query={`${narrowed(value.spans, FAILED)} | rate()`}
+                query={`${narrowed(value.spans, FAILED)} | rate() with (${joins})`}
                 range={value.range}
                 releases={releases}
                 bad
@@ -118,7 +120,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
               />
               <Measure
                 title="Duration"
-                query={`${value.spans} | quantile_over_time(duration, .5, .95, .99)`}
+                query={`${value.spans} | quantile_over_time(duration, .5, .95, .99) with (${joins})`}
                 range={value.range}
                 releases={releases}
                 totalsOf={(series) =>

@@ -2,7 +2,15 @@ import { labelLiteral, labelOf, spansIn, stepOf, type Series } from '../../api/m
 import { SERVICE } from '../../api/releases';
 import { seriesOf, valuesOf } from '../../api/traffic';
 import { textOf } from '../../api/values';
-import { conditionText, FAILED, FULL_SERVICE, narrowed, OPERATION, type Condition } from '../../query/conditions';
+import {
+  conditionText,
+  FAILED,
+  FULL_SERVICE,
+  narrowed,
+  OPERATION,
+  testsSingleSpans,
+  type Condition,
+} from '../../query/conditions';
 import { alsoWith } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 import { changeIn, type Change, type Step } from './trend';
@@ -43,6 +51,8 @@ const FEW_VALUES = [SERVICE, 'kind', 'status'];
 
 /** Groups the spans of a range by a field. Operations of different services are different groups. */
 export async function groupsOf(spans: string, by: string, range: Range, signal: AbortSignal): Promise<Group[]> {
+  // The server's names of services and operations would have it join all split traces.
+  const joins = `join=${!testsSingleSpans(spans)}`;
   const fields = by === 'name' ? [FULL_SERVICE, SERVICE, OPERATION] : by === SERVICE ? [FULL_SERVICE, by] : [by];
   const [byFields, byOutcomeToo] = [fields, [...new Set([...fields, FAILED.field])]].map(
     (list) => `by (${list.join(', ')})`,
@@ -77,12 +87,12 @@ export async function groupsOf(spans: string, by: string, range: Range, signal: 
 
   const countsFirst = !FEW_VALUES.includes(by);
   if (countsFirst) {
-    const counts = await valuesOf(`${spans} | count_over_time() ${byOutcomeToo}`, range, signal);
+    const counts = await valuesOf(`${spans} | count_over_time() ${byOutcomeToo} with (${joins})`, range, signal);
     counts.forEach((series) => addCount(series, Math.round(Number(series.value ?? 0))));
   }
   let followed = spans;
   if (found.size > MOST_WITH_STEPS) {
-    const times = await valuesOf(`${spans} | ${quantiles}`, range, signal);
+    const times = await valuesOf(`${spans} | ${quantiles} with (${joins})`, range, signal);
     times.forEach((series) => setQuantile(series, Number(series.value ?? 0)));
     const largest = largestFirst()
       .slice(0, LARGEST)
@@ -91,7 +101,7 @@ export async function groupsOf(spans: string, by: string, range: Range, signal: 
   }
 
   const stepsOf = async (measure: string) =>
-    (await seriesOf(`${followed} | ${measure} with (exemplars=false)`, range, signal)).series ?? [];
+    (await seriesOf(`${followed} | ${measure} with (exemplars=false, ${joins})`, range, signal)).series ?? [];
   const addSteps = (series: Series, measure: keyof Step) => {
     const { steps } = groupOf(series);
     for (const { timestampMs, value } of series.samples ?? []) {

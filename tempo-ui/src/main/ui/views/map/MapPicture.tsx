@@ -3,7 +3,7 @@ import { useMemo, useState } from 'preact/hooks';
 import type { Edge, MapNode } from '../../api/map';
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
-import { amount, count, shortened } from '../../parts/format';
+import { about, amount, count, shortened } from '../../parts/format';
 import { Viewport } from '../../parts/Viewport';
 import { linkTo, type View } from '../../state/url';
 import { curve, NODE, placeLabels, type Drawing } from './drawing';
@@ -160,5 +160,5 @@ function figuresOf(part: Edge | MapNode, nodes: Map<string, MapNode>): string {
     return `${part.name}: ${count(part.requests, 'request')}, ${failed}`;
   }
   const ends = `From ${nodes.get(part.from)?.name} to ${nodes.get(part.to)?.name}`;
-  return `${ends}: ${part.linked ? 'span links' : `${count(part.calls, 'call')}, ${failed}, p95 ${amount(part.p95Ms / 1000, 'seconds')}`}`;
+  return `${ends}: ${part.linked ? 'span links' : `${about(part.estimated, count(part.calls, 'call'))}, ${failed}, p95 ${amount(part.p95Ms / 1000, 'seconds')}`}`;
 }

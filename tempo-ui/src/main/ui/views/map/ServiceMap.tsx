@@ -4,7 +4,7 @@ import { mapOf, type Edge, type Graph, type MapNode } from '../../api/map';
 import { useMeasurable } from '../../api/server';
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
-import { amount, count, failedText } from '../../parts/format';
+import { about, amount, count, failedText } from '../../parts/format';
 import { OnlyTheLast, Problem, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { selecting } from '../../query/spanFilters';
@@ -22,8 +22,8 @@ export function ServiceMap() {
   const view = useView();
   const [again, setAgain] = useState(0);
   const { range, only } = useMeasurable(view, again);
-  const { value, failure, running, isInterim } = useAnswer<Graph | undefined>(
-    async (signal, show) => range && mapOf(selecting(view.q ?? ''), range, signal, show),
+  const { value, failure, running } = useAnswer<Graph | undefined>(
+    async (signal) => range && mapOf(selecting(view.q ?? ''), range, signal),
     [view.q, range, view.tenant],
   );
   useEffect(() => {
@@ -33,10 +33,10 @@ export function ServiceMap() {
     <>
       <QueryBar view={view} action="Show" onAgain={() => setAgain((n) => n + 1)} />
       <OnlyTheLast length={only} />
-      {failure !== undefined && <Problem failure={failure} part={value && 'The map lacks span links'} />}
+      {failure !== undefined && <Problem failure={failure} />}
       <Warnings texts={value?.warnings} />
       {value && value.nodes.length > 0 && (
-        <div class={running && !isInterim ? 'older' : ''}>
+        <div class={running ? 'older' : ''}>
           <Connections key={view.focus} graph={value} view={view} />
         </div>
       )}
@@ -138,18 +138,18 @@ function Name({ node, edges, view }: { node: MapNode; edges: Edge[]; view: View 
 }
 
 function Figures({ edge, view }: { edge: Edge; view: View }) {
-  const { calls, failed, refused, unanswered, p95Ms, linked } = edge;
+  const { calls, failed, refused, unanswered, p95Ms, linked, estimated } = edge;
   return (
     <>
       <td>
         <a href={tracesLink(edge, view)} title="Show traces with these calls">
-          {linked ? 'linked' : calls.toLocaleString('en')}
+          {linked ? 'linked' : about(estimated, calls.toLocaleString('en'))}
         </a>
       </td>
       <td>
         {failed > 0 ? (
           <a class="wrongs" href={tracesLink(edge, view, 'failed')} title="Show traces with these failures">
-            {failedText(failed, calls)}
+            {about(estimated, failedText(failed, calls))}
           </a>
         ) : (
           !linked && '0'

@@ -1,27 +1,29 @@
-import { count, duration, time } from '../../parts/format';
+import { about, count, duration, time } from '../../parts/format';
 import type { Selection } from '../../query/selection';
+import type { View } from '../../state/url';
 import type { Density } from './density';
 import { DurationChart, type ChartExtras } from './DurationChart';
-import { SelectionMenu, type Chosen } from './SelectionMenu';
+import { SelectionMenu } from './SelectionMenu';
 
 const SHADES = 6;
 const SLICES = 4;
 
 interface Props extends ChartExtras {
   density: Density;
-  /** The unit that is counted: trace or span. */
-  noun: string;
+
   /** If given, a selection has a menu. */
-  chosen?: Chosen;
+  view?: View;
 }
 
-/** Span counts by start time and duration. Darker cells have more spans; the red part of a cell has errors. */
-export function Heatmap({ density, noun, chosen, ...extras }: Props) {
-  const { times, durations, cells } = density;
+/** Counts by start time and duration. Darker cells have more spans; the red part of a cell has errors. */
+export function Heatmap({ density, view, ...extras }: Props) {
+  const { times, durations, cells, noun, axis, isEstimate } = density;
   const most = Math.max(...cells.map(({ spans }) => spans));
   const inside = (selection: Selection) => {
     const chosenCells = cells.filter(({ column, row }) => contains(selection, times[column]!, durations[row]!));
-    return { spans: sum(chosenCells, 'spans'), failed: sum(chosenCells, 'failed') };
+    // A sum of estimates has no more than two digits.
+    const rounded = (all: number) => (isEstimate ? Number(all.toPrecision(2)) : all);
+    return { spans: rounded(sum(chosenCells, 'spans')), failed: rounded(sum(chosenCells, 'failed')) };
   };
   return (
     <>
@@ -31,13 +33,13 @@ export function Heatmap({ density, noun, chosen, ...extras }: Props) {
         times={times}
         durations={durations}
         menu={
-          chosen &&
-          ((selection) => <SelectionMenu {...chosen} selection={selection} {...inside(selection)} noun={noun} />)
+          view &&
+          ((selection) => <SelectionMenu {...{ view, axis, selection, noun, isEstimate }} {...inside(selection)} />)
         }
         tip={(selection) => {
           const { spans, failed } = inside(selection);
           return spans > 0
-            ? `${time(selection.from)}, up to ${duration(selection.upTo ?? durations.at(-1)!)}: ${count(spans, noun)}${failed > 0 ? `, ${failed} failed` : ''}`
+            ? `${time(selection.from)}, up to ${duration(selection.upTo ?? durations.at(-1)!)}: ${about(isEstimate, count(spans, noun))}${failed > 0 ? `, ${failed} failed` : ''}`
             : '';
         }}
       >

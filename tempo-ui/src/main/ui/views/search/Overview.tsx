@@ -1,47 +1,30 @@
 import { useMemo } from 'preact/hooks';
 import type { FoundTrace } from '../../api/search';
-import { measurable } from '../../api/server';
-import { Problem } from '../../parts/Parts';
+
+import { Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
-import { asksForRoots, FAILED, narrowed, TOP, TRACE_FAILED, wantsTraces } from '../../query/conditions';
-import { selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
-import type { View } from '../../state/url';
-import { densityOf, type Density } from './density';
+import { change, type View } from '../../state/url';
+import { densityOf, nounOf, type Density } from './density';
 import { Heatmap } from './Heatmap';
 import { Scatter } from './Scatter';
 import { WrongNow } from './WrongNow';
 
-const TRACE_DURATION = 'trace:duration';
-
-/**
- * The unit that a search counts: traces, unless its query asks for specific spans. `all` selects one span for
- * each; `field` is its duration, and `outcome` says whether it has failed.
- */
-export function countedBy(query: string): { noun: 'trace' | 'span'; field: string; all: string; outcome: string } {
-  const spans = selecting(query);
-  const noun = wantsTraces(spans) ? 'trace' : 'span';
-  // The index answers both of these forms, but not a mixture of them.
-  return noun === 'trace' && !asksForRoots(spans)
-    ? { noun, all: narrowed(spans, TOP), field: TRACE_DURATION, outcome: TRACE_FAILED.field }
-    : { noun, all: spans, field: 'duration', outcome: FAILED.field };
-}
-
 /** Counts all matches of a search that lists only some, once for its chart and its summary. */
 export function useDensity(view: View, range: Range, more: boolean): Answer<Density | undefined> {
-  const counted = countedBy(view.q ?? '');
+  const noun = nounOf(view);
   const wanted = more && !measures(view.q ?? '');
-  const request = useMemo(() => ({}), [wanted, counted.all, range, view.tenant]);
+  const request = useMemo(() => ({}), [wanted, view.q, noun, range, view.tenant]);
   const answer = useAnswer<{ request: object; density?: Density }>(
     async (signal, show) => {
       if (!wanted) {
         return { request };
       }
-      const covered = await measurable(range);
+
       const showInterim = (density: Density) => show({ request, density });
-      return { request, density: await densityOf(counted, counted.field, covered.range, signal, showInterim) };
+      return { request, density: await densityOf(view.q ?? '', noun, range, signal, showInterim) };
     },
     [request],
   );
@@ -68,32 +51,45 @@ export function Overview({
   range: Range;
   view: View;
 }) {
-  const counted = countedBy(view.q ?? '');
-  const { field } = counted;
+  const noun = nounOf(view);
   const shown = !measures(view.q ?? '');
   const charted = density && { start: density.times[0]! / 1000, end: density.times.at(-1)! / 1000 };
   const { value: releases } = useReleases(charted);
   if (!shown) {
     return null;
   }
-  const isCounted = more && (running || density !== undefined);
+  const isCounted = more && (density ? density.cells.length > 0 : running);
   return (
     <div class="overview">
       <div>
         {!isCounted ? (
-          <Scatter traces={traces} view={view} field={TRACE_DURATION} />
+          <Scatter traces={traces} view={view} />
         ) : density ? (
-          <Heatmap density={density} noun={counted.noun} releases={releases} chosen={{ view, field }} />
+          <Heatmap density={density} releases={releases} view={view} />
         ) : (
           <div class="durations" />
         )}
         <p class="chart-key">
           <span class={isCounted ? 'all' : ''}>
-            {isCounted ? `${counted.noun}s by start and duration` : 'A dot is a trace, by start and duration'}
+            {!isCounted ? (
+              'A dot is a trace, by start and duration'
+            ) : noun === 'span' ? (
+              'spans by start and duration'
+            ) : (
+              <select
+                aria-label="What the chart counts"
+                value={noun}
+                onChange={(event) => change({ chart: event.currentTarget.value })}
+              >
+                <option value="request">requests by start and duration</option>
+                <option value="trace">whole traces by start and duration</option>
+              </select>
+            )}
           </span>
           <span class="failed">failed</span>
           <span>Drag over a part to see what sets it apart</span>
         </p>
+        <Warnings texts={density?.requests?.warnings} />
         {failure !== undefined && (
           <Problem failure={failure} part={`The chart has ${density ? 'less detail' : 'only the listed traces'}`} />
         )}

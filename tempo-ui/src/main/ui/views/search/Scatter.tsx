@@ -6,7 +6,7 @@ import type { View } from '../../state/url';
 import { rowsFor } from './density';
 import { DurationChart } from './DurationChart';
 import { hasFailed, nanosOf, startMillis, traceLink } from './Results';
-import { SelectionMenu, type Chosen } from './SelectionMenu';
+import { SelectionMenu } from './SelectionMenu';
 
 const COLUMNS = 60;
 
@@ -14,7 +14,7 @@ const COLUMNS = 60;
  * Found traces by time and duration: slow ones are high, failed ones are red diamonds. The list below has the same data
  * as text.
  */
-export function Scatter({ traces, view, ...chosen }: { traces: FoundTrace[]; view: View } & Chosen) {
+export function Scatter({ traces, view }: { traces: FoundTrace[]; view: View }) {
   const range = rangeOf(view);
   const dots = traces.map((trace) => ({
     trace,
@@ -46,7 +46,7 @@ export function Scatter({ traces, view, ...chosen }: { traces: FoundTrace[]; vie
         );
         return (
           <SelectionMenu
-            {...chosen}
+            axis={{ field: 'trace:duration' }}
             view={view}
             selection={selection}
             spans={inside.length}

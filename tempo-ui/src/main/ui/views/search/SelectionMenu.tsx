@@ -1,42 +1,38 @@
 import { changesOf } from '../../api/changes';
 import { visible } from '../../api/values';
-import { count } from '../../parts/format';
-import { selectionParameters, zoomed, type Selection } from '../../query/selection';
+import { about, count } from '../../parts/format';
+import { selectionParameters, zoomed, type Axis, type Selection } from '../../query/selection';
 import { sidesOf } from '../../query/sides';
 import { useAnswer } from '../../state/answer';
 import { rangeOf } from '../../state/range';
 import { linkTo, type View } from '../../state/url';
 
-/** Where a selection was made. */
-export interface Chosen {
+interface Props {
   view: View;
-  /** The field on the vertical axis. */
-  field: string;
-}
-
-interface Props extends Chosen {
+  axis: Axis;
   selection: Selection;
   spans: number;
   failed: number;
   noun: string;
+  isEstimate?: boolean;
 }
 
 /** A summary of the selected part of a chart, and follow-up actions. */
-export function SelectionMenu({ view, field, selection, spans, failed, noun }: Props) {
+export function SelectionMenu({ view, axis, selection, spans, failed, noun, isEstimate }: Props) {
   const { q, since, start, end } = view;
-  const compared: View = { p: 'changes', q, since, start, end, ...selectionParameters(field, selection) };
+  const compared: View = { p: 'changes', q, since, start, end, ...selectionParameters(axis, selection) };
   const zoom = {
     ...view,
     since: undefined,
     start: compared.selstart,
     end: compared.selend,
-    q: zoomed(q ?? '', field, selection),
+    q: zoomed(q ?? '', axis, selection),
     limit: undefined,
   };
   return (
     <>
       <span>
-        <b>{count(spans, noun)}</b>
+        <b>{about(isEstimate, count(spans, noun))}</b>
         {failed > 0 && <span class="wrongs">{`, ${failed.toLocaleString('en')} failed`}</span>}
       </span>
       {spans > 0 && (

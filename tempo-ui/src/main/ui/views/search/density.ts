@@ -1,22 +1,33 @@
 import { labelOf, stepOf, type Series } from '../../api/metrics';
+import { requestsOf, type Requests } from '../../api/requests';
+import { measurable } from '../../api/server';
 import { isWeighted, seriesOf } from '../../api/traffic';
-import { alsoWith, fittedSeries } from '../../query/spanFilters';
+import { FAILED, narrowed, ROOT, TOP, TRACE_FAILED, wantsTraces } from '../../query/conditions';
+import type { Axis } from '../../query/selection';
+import { alsoWith, fittedAnswer, fittedSeries, selecting } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
+import type { View } from '../../state/url';
 
-/** Span counts by start time and duration. */
-export interface Density {
+/** Counts by start time and duration. */
+export interface Grid {
   /** The edges of columns in unix milliseconds, ascending. */
   times: number[];
   /** The edges of rows in nanoseconds, ascending. */
   durations: number[];
   cells: Cell[];
-  /** The stored spans by outcome, also those without a duration; absent if the cells are estimates. */
-  totals?: Total[];
 }
 
-export interface Total {
-  outcome: string | undefined;
-  spans: number;
+/** What a chart counts. */
+export type Noun = 'request' | 'trace' | 'span';
+
+export interface Density extends Grid {
+  noun: Noun;
+  axis: Axis;
+  /** Also those without a duration, which are in no cell. */
+  total: number;
+  isEstimate: boolean;
+  /** What the cells are from, if they count requests. */
+  requests?: Requests;
 }
 
 export interface Cell {
@@ -26,29 +37,90 @@ export interface Cell {
   failed: number;
 }
 
-/** A query that selects spans, and the field that says which of them have failed. */
-interface Counted {
-  all: string;
-  outcome: string;
-}
-
 const FEWEST_ROWS = 6;
 /** Halving the rows reads all spans again, without the help of an index. These are the limits for doing so. */
 const HALVED_UP_TO = { rows: 14, spans: 100_000, seconds: 6 * 3600 };
 
-/**
- * Counts spans by time and duration. Where they are in a small part of the time, it counts that part. Histograms have a
- * bucket for each doubling; where that is cheap, the upper halves of the buckets are counted too, for twice the rows.
- *
- * @param measure `duration`, or `trace:duration`
- */
+/** Requests, unless the query asks for specific spans, or the user for the durations of whole traces. */
+export function nounOf({ q = '', sel = '', chart }: View): Noun {
+  const ofTraces = chart ? chart === 'trace' : /trace(:d|D)uration/.test(q + sel);
+  return !wantsTraces(selecting(q)) ? 'span' : ofTraces ? 'trace' : 'request';
+}
+
+/** Counts what a query finds by time and duration. Where all is in a small part of the time, it counts that part. */
 export async function densityOf(
-  { all, outcome }: Counted,
-  measure: string,
+  query: string,
+  noun: Noun,
   asked: Range,
   signal: AbortSignal,
   show?: (interim: Density) => void,
-): Promise<Density | undefined> {
+): Promise<Density> {
+  if (noun !== 'request') {
+    return histogramOf(selecting(query), noun, (await measurable(asked)).range, signal, show);
+  }
+  const ask = (part: Range) => requestsOf(selecting(query), part, signal);
+  const { range, answer: requests } = await fittedAnswer(asked, ask, filledBy, 0);
+  return {
+    ...gridOf(requests, range),
+    noun,
+    axis: { field: 'duration', span: requests.lacksRoots ? TOP : ROOT },
+    total: requests.requests,
+    isEstimate: requests.estimated.includes('cells'),
+    requests,
+  };
+}
+
+function filledBy({ cells, startUnixMs, stepMs }: Requests, { end }: Range): Range | undefined {
+  const starts = cells.map(({ step }) => (startUnixMs + step * stepMs) / 1000);
+  return cells.length === 0
+    ? undefined
+    : { start: Math.min(...starts), end: Math.min(end, Math.max(...starts) + stepMs / 1000) };
+}
+
+/** Puts the requests into cells. The axis is logarithmic, so those without a duration are in the lowest row. */
+export function gridOf(
+  { cells, startUnixMs, stepMs }: Pick<Requests, 'cells' | 'startUnixMs' | 'stepMs'>,
+  { end }: Range,
+): Grid {
+  const last = 1000 * (end + 1);
+  const times = Array.from({ length: Math.ceil((last - startUnixMs) / stepMs) + 1 }, (_, step) =>
+    Math.min(last, startUnixMs + step * stepMs),
+  );
+  const bins = cells.map(({ bin }) => bin).filter((bin) => bin > 0);
+  // Each power of two has two bins.
+  const [least, most] = bins.length > 0 ? [Math.min(...bins) - 1, Math.max(...bins)] : [0, 1];
+  const lowest = least - Math.max(0, Math.ceil((2 * FEWEST_ROWS - (most - least)) / 2));
+  const durations = Array.from(
+    { length: Math.max(2 * FEWEST_ROWS, most - lowest) + 1 },
+    (_, i) => 2 ** ((lowest + i) / 2),
+  );
+  return {
+    times,
+    durations,
+    cells: cells.map(({ step, bin, requests, failed }) => ({
+      column: step,
+      row: Math.max(0, bin - lowest - 1),
+      spans: requests,
+      failed,
+    })),
+  };
+}
+
+/**
+ * Counts spans or whole traces with TraceQL. Histograms have a bucket for each doubling; where that is cheap, the upper
+ * halves of the buckets are counted too, for twice the rows.
+ */
+async function histogramOf(
+  query: string,
+  noun: Noun,
+  asked: Range,
+  signal: AbortSignal,
+  show?: (interim: Density) => void,
+): Promise<Density> {
+  const [all, measure, outcome] =
+    noun === 'trace'
+      ? ([narrowed(query, TOP), 'trace:duration', TRACE_FAILED.field] as const)
+      : ([query, 'duration', FAILED.field] as const);
   const histogram = (spans: string, part: Range) =>
     seriesOf(
       `${spans} | histogram_over_time(${measure}) by (${outcome}) with (exemplars=false, zeros=true)`,
@@ -63,17 +135,13 @@ export async function densityOf(
       range,
       stepOf(range),
     );
-  const totals = series.map((one) => ({
-    outcome: labelOf(one, outcome),
-    spans: (one.samples ?? []).reduce((sum, { value = 0 }) => sum + Number(value), 0),
-  }));
-  const whole = { ...cellsIn(series), totals: (await isWeighted(signal)) ? undefined : totals };
-  if (whole.cells.length === 0) {
-    return undefined;
-  }
+  const total = series.flatMap(({ samples = [] }) => samples).reduce((sum, { value = 0 }) => sum + Number(value), 0);
+  const isEstimate = await isWeighted(signal);
+  const whole = { ...cellsIn(series), noun, axis: { field: measure }, total: Math.round(total), isEstimate };
   show?.(whole);
   const spans = whole.cells.reduce((sum, cell) => sum + cell.spans, 0);
   if (
+    spans === 0 ||
     spans > HALVED_UP_TO.spans ||
     whole.durations.length - 1 > HALVED_UP_TO.rows ||
     range.end - range.start > HALVED_UP_TO.seconds
@@ -93,7 +161,7 @@ function middleBelow(nanos: number): number {
 }
 
 /** Splits each row in two, given the counts of the upper halves. */
-export function halved({ times, durations, cells }: Density, upper: Density): Density {
+export function halved({ times, durations, cells }: Grid, upper: Grid): Grid {
   const above = new Map(upper.cells.map((cell) => [`${cell.column} ${upper.durations[cell.row]}`, cell]));
   return {
     times,
@@ -118,7 +186,7 @@ export function halved({ times, durations, cells }: Density, upper: Density): De
 }
 
 /** Puts the series of two histograms into cells. */
-export function cellsOf(all: Series[], failed: Series[], range: Range, step: number): Density {
+export function cellsOf(all: Series[], failed: Series[], range: Range, step: number): Grid {
   const times = [range.start * 1000];
   for (let at = (Math.floor(range.start / step) + 1) * step; at < range.end; at += step) {
     times.push(at * 1000);

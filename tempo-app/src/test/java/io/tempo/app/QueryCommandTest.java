@@ -263,7 +263,6 @@ class QueryCommandTest {
             delimiter = '|',
             textBlock =
                     """
-                    search                          | Missing required parameter: 'QUERY'
                     search {} more                  | Unmatched argument at index 3: 'more'
                     search {} --foo                 | Unknown option: '--foo'
                     search {} --limit 0             | --limit takes a positive number: got 0

@@ -62,10 +62,10 @@ final class ErrorsCommand extends SelectionCommand {
         for (JsonNode group : answer.path("groups")) {
             table.add(
                     group.path("id").asText(),
-                    group.path("failed").asText(),
-                    group.path("refused").asText(),
-                    group.path("handled").asText(),
-                    group.path("undecided").asText(),
+                    figure(group, "failed"),
+                    figure(group, "refused"),
+                    figure(group, "handled"),
+                    figure(group, "undecided"),
                     Times.seconds(group.path("lastUnixMs").asLong() * 1_000_000, terminal.zone()),
                     group.at("/roots/0/operation").asText());
             String trend = group.path("trend").asText();
@@ -81,7 +81,9 @@ final class ErrorsCommand extends SelectionCommand {
         }
         table.print(terminal, out);
         out.printf(
-                "%n%s failed, %d refused, %d had only handled errors, %d undecided, %d cancelled%n",
+                "%n%s%s failed, %d refused, %d had only handled errors, %d undecided, %d"
+                    + " cancelled%n",
+                answer.path("estimated").asBoolean() ? "about " : "",
                 Quantity.count(answer.path("failedRequests").asLong(), "request"),
                 answer.path("refusedRequests").asLong(),
                 answer.path("handledRequests").asLong(),
@@ -92,11 +94,7 @@ final class ErrorsCommand extends SelectionCommand {
                     Quantity.count(answer.path("incompleteRequests").asLong(), "request")
                             + " in no group because the span of the cause has not arrived");
         }
-        if (answer.at("/sample/sampled").asBoolean()) {
-            out.printf(
-                    "all failed spans were counted; their reasons are from a sample of %d traces%n",
-                    answer.at("/sample/traces").asInt());
-        }
+
         if (answer.path("omittedGroups").asInt() > 0) {
             out.println(
                     Quantity.count(answer.path("omittedGroups").asInt(), "rarer group")

@@ -51,10 +51,10 @@ final class MapCommand extends SelectionCommand {
                 table.add(
                         from,
                         to,
-                        edge.path("calls").asText(),
-                        edge.path("failed").asText(),
-                        edge.path("unanswered").asText(),
-                        edge.path("refused").asText(),
+                        figure(edge, "calls"),
+                        figure(edge, "failed"),
+                        figure(edge, "unanswered"),
+                        figure(edge, "refused"),
                         Quantity.duration(Math.round(edge.path("p95Ms").asDouble() * 1e6)));
             }
         }

@@ -28,11 +28,11 @@ final class SearchCommand extends ApiCommand {
     private static final Pattern SELECT = Pattern.compile("\\|\\s*select\\s*\\(");
 
     @Parameters(
-            paramLabel = "QUERY",
+            paramLabel = "QUERY", arity = "0..1",
             description =
                     "TraceQL, such as '{ status = error && duration > 1s }'; or words, key=value or"
-                            + " a line with a trace id")
-    private String query;
+                            + " a line with a trace id (default: all traces)")
+    private String query = "{ }";
 
     @Mixin private TimeOptions times;
 

@@ -1,5 +1,7 @@
 package io.tempo.app.query;
 
+import com.fasterxml.jackson.databind.JsonNode;
+
 import io.tempo.app.client.ApiRequest;
 import io.tempo.app.terminal.TimeOptions;
 import io.tempo.app.terminal.TimeRange;
@@ -21,5 +23,11 @@ abstract class SelectionCommand extends ApiCommand {
     /** The request to a route, with the query and a time range. */
     final ApiRequest selecting(TimeRange range, String... route) {
         return new ApiRequest(route).with("q", meant(query, range).query()).with(range);
+    }
+
+    /** A count in a table, after a tilde if its row says that it is estimated. */
+    static String figure(JsonNode row, String field) {
+        long count = row.path(field).asLong();
+        return (count > 0 && row.path("estimated").asBoolean() ? "~" : "") + count;
     }
 }

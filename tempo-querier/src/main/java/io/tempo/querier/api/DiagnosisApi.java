@@ -103,11 +103,12 @@ final class DiagnosisApi {
         Selection current = selection(parameters, caller);
         Selection baseline = baseline(parameters, current, caller);
         boolean withAttributes = parameters.bool("attributes", true);
+        boolean withValues = parameters.bool("values", false);
         return answer(
                 api,
                 caller,
                 current,
-                source -> Changes.between(source, current, baseline, withAttributes));
+                source -> Changes.between(source, current, baseline, withAttributes, withValues));
     }
 
     /** Makes an answer from some traces. */

@@ -8,12 +8,14 @@ import java.util.List;
  * @param findings the most important first; none if nothing changed
  * @param attributes values that are more frequent on the current side, in the operations of the
  *     first findings and those above them
+ * @param values of the leading operations; empty unless they were asked for
  * @param tree the call trees of both sides as one, depth first
  */
 public record ChangeReport(
         List<Finding> findings,
         int omittedFindings,
         List<ErrorImpact.Field> attributes,
+        List<OperationValues> values,
         Side current,
         Side baseline,
         List<Node> tree,
@@ -29,6 +31,7 @@ public record ChangeReport(
      * @param kind slower, faster, errors, fewer_errors, more_calls or fewer_calls
      * @param before by kind: self time of a call, share of calls that fail, or calls per call of
      *     the parent (for a root, per minute)
+     * @param message of a finding about errors, that of its example; else ""
      * @param deltaMs the change of time for a request that reaches the operation
      * @param nodes ids in the tree
      * @param query TraceQL for its spans
@@ -45,6 +48,7 @@ public record ChangeReport(
             String caller,
             String kind,
             String text,
+            String message,
             double before,
             double after,
             double deltaMs,

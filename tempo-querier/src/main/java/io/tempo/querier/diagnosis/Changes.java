@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -44,6 +45,17 @@ public final class Changes {
      */
     public static ChangeReport between(
             TraceSource source, Selection current, Selection baseline, boolean withAttributes)
+            throws InterruptedException {
+        return between(source, current, baseline, withAttributes, false);
+    }
+
+    /** The same; {@code withValues} adds the {@link OperationValues} of the first findings. */
+    public static ChangeReport between(
+            TraceSource source,
+            Selection current,
+            Selection baseline,
+            boolean withAttributes,
+            boolean withValues)
             throws InterruptedException {
         Sides sides = Sides.of(source, current, baseline);
         Traffic now = sides.now();
@@ -80,16 +92,32 @@ public final class Changes {
                 withAttributes && canNarrow
                         ? DifferingAttributes.of(sides, findings, roots)
                         : List.of();
+        List<OperationValues> values =
+                withValues
+                        ? OperationValues.of(
+                                sides, tree, leading(shown, findings), rows.services, warnings)
+                        : List.of();
         warnings.addAll(warnings(tree, now, before));
         return new ChangeReport(
                 findings,
                 ranked.size() - shown.size(),
                 attributes,
+                values,
                 side(current, now),
                 side(baseline, before),
                 rows.rows(),
                 tree.nodes().size() - rows.rows().size(),
                 warnings.stream().distinct().toList());
+    }
+
+    /** Beside a real change, the attributes of what is always so would be a false lead. */
+    private static List<CallNode> leading(
+            List<List<Difference>> ranked, List<ChangeReport.Finding> findings) {
+        return IntStream.range(0, findings.size())
+                .filter(i -> findings.getFirst().usual() || !findings.get(i).usual())
+                .limit(EXAMINED)
+                .mapToObj(i -> ranked.get(i).getFirst().nodes().getFirst().members().getFirst())
+                .toList();
     }
 
     /** The most important operation first, and of each its most important difference. */
@@ -147,6 +175,10 @@ public final class Changes {
                 ofOperation.stream()
                         .map(Difference::text)
                         .collect(joining("; ", operation.shown(rows.services).text() + ": ", "")),
+                first.example()
+                        .filter(_ -> first.kind() == Difference.Kind.ERRORS)
+                        .map(Visit::message)
+                        .orElse(""),
                 Figures.rounded(first.before()),
                 Figures.rounded(first.after()),
                 Figures.rounded(

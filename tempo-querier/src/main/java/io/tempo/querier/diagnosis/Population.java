@@ -252,16 +252,23 @@ public final class Population {
 
     /** Those of some traces, from any sample, that the selection has. */
     Set<TraceId> among(List<WeightedTrace> traces, Copies copies) throws InterruptedException {
-        List<Member> members =
-                traces.stream()
-                        .map(
-                                one ->
-                                        new Member(
-                                                one.trace().traceId(),
-                                                0,
-                                                Figures.unixMillis(one.trace().startNanos()) / 1000,
-                                                1))
-                        .toList();
+        return amongMembers(membersOf(traces), copies);
+    }
+
+    static List<Member> membersOf(Collection<WeightedTrace> traces) {
+        return traces.stream()
+                .map(
+                        one ->
+                                new Member(
+                                        one.trace().traceId(),
+                                        0,
+                                        Figures.unixMillis(one.trace().startNanos()) / 1000,
+                                        1))
+                .toList();
+    }
+
+    Set<TraceId> amongMembers(Collection<Member> members, Copies copies)
+            throws InterruptedException {
         return members.isEmpty()
                 ? Set.of()
                 : source

@@ -8,6 +8,7 @@ import java.util.List;
  *
  * @param failedRequests as in {@link ErrorReport}
  * @param requestsWithErrors also those that were refused, or handled their errors
+ * @param lacksRoots whether some requests are top spans, so that a query for roots misses them
  * @param estimated those of these three figures, by their names, and {@code cells}, that come in
  *     part from a sample
  */
@@ -15,6 +16,7 @@ public record RequestReport(
         long requests,
         long failedRequests,
         long requestsWithErrors,
+        boolean lacksRoots,
         List<String> estimated,
         long startUnixMs,
         long stepMs,

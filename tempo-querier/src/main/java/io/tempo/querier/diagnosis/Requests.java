@@ -27,6 +27,7 @@ public final class Requests {
     private final Population population;
     private final Table<Integer, Integer, double[]> cells = TreeBasedTable.create();
     private Count total = Count.NONE;
+    private boolean lacksRoots;
 
     private Requests(Population population) {
         this.population = population;
@@ -93,6 +94,7 @@ public final class Requests {
 
     private void add(Stratum stratum, Tally tally, double share, boolean isExact) {
         double weight = share * stratum.adjustedCount();
+        lacksRoots |= stratum.kind() == Kind.DOUBTFUL && !hasRoot(stratum);
         tally.cells()
                 .forEach(
                         (step, bin, count) ->
@@ -109,6 +111,7 @@ public final class Requests {
         CensusPlan plan = population.census().plan();
         long second = Figures.unixMillis(request.getStartTimeUnixNano()) / 1000;
         if (!request.getBackground() && plan.covers(second)) {
+            lacksRoots |= !request.getName().isEmpty();
             add(
                     plan.stepOf(second),
                     Cells.binOf(request.getDurationNanos()),
@@ -142,6 +145,7 @@ public final class Requests {
                 total.rounded(),
                 failed.rounded(),
                 withErrors.rounded(),
+                lacksRoots,
                 List.copyOf(Maps.filterValues(figures, Count::isEstimate).keySet()),
                 1000 * plan.startSecond(),
                 1000 * plan.stepSeconds(),

@@ -1,14 +1,17 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.TraceCall;
+import io.tempo.core.tempopb.TraceCause;
 
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /** The calls that one trace makes of one node of a {@link CallTree}. */
 record Visit(WeightedTrace request, TraceCall calls) {
@@ -81,6 +84,17 @@ record Visit(WeightedTrace request, TraceCall calls) {
 
     double totalMillis() {
         return Figures.millis(calls.getTotalNanos());
+    }
+
+    /** The message of the error that began in the calls, or else of the request's cause. */
+    String message() {
+        TraceDetails details = request.trace().details();
+        return Stream.concat(details.cause().stream(), details.otherErrors().stream())
+                .filter(error -> error.getSpanID().equals(example().spanID()))
+                .findFirst()
+                .or(details::cause)
+                .map(TraceCause::getMessage)
+                .orElse("");
     }
 
     ChangeReport.Example example() {

@@ -75,7 +75,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
     @Override
     public boolean needsWholeTraces() {
-        return SpanRelations.needsWholeTraces(parsed);
+        return parsed.hints().findBoolean("join").orElse(true) && SpanRelations.needsWholeTraces(parsed);
     }
 
     @Override

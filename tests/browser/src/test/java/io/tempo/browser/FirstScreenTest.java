@@ -104,7 +104,7 @@ class FirstScreenTest {
 
     @Test
     void theChartOfChangesSaysThatItFailed(Browser browser) {
-        open(browser, "Changes", "histogram");
+        open(browser, "Changes", "api/requests");
         browser.see(".problem", "No chart: busy");
         browser.run("window.refused = ''");
         browser.click(".problem button", "Try again");
@@ -144,10 +144,12 @@ class FirstScreenTest {
                     : quick(address, options);
                 """);
         browser.click("nav a", "Search");
-        browser.see(".summary", "of 1,449 · 39 failed");
+        browser.click(".chart-key option", "whole traces");
+        browser.see(".durations [aria-label^=traces]", "");
+        browser.see(".summary", "39 failed of 1,449 requests");
         browser.run("window.fail(new Error('busy'))");
         browser.see(".overview .problem", "The chart has less detail: The server does not answer");
-        browser.see(".chart-key", "traces by start and duration");
+        browser.see(".heat", "");
     }
 
     private static void open(Browser browser, String page, String refused) {

@@ -15,8 +15,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.openqa.selenium.Keys;
 
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -82,19 +86,46 @@ class NumbersTest {
     }
 
     @Test
-    void searchCountsFailedRequestsApartFromHandledErrors(Browser browser) {
+    void searchCountsFailedRequestsWithoutHandledErrors(Browser browser) {
         long all = sent.traces(span -> true);
-        long withErrors = sent.traces(Sent::failed);
+
         long failed = sent.traces(s -> s.failed() && s.span().getParentSpanId().isEmpty());
         browser.open(tempo.address("/ui/?limit=10"));
         browser.see(
-                ".summary",
-                text("the newest of %,d · %,d failed · %,d have errors", all, failed, withErrors));
+                ".summary", text("%,d failed of %,d requests · the newest 10 traces", failed, all));
         browser.see(".heat", "");
         browser.type(".durations .plot", Keys.chord(Keys.CONTROL, "a"));
+        browser.see(".selected", text("%,d requests, %,d failed", all, failed));
+        browser.click(".chart-key option", "whole traces");
+        browser.see(".durations [aria-label^=traces]", "");
+        browser.type(".durations .plot", Keys.chord(Keys.CONTROL, "a"));
         browser.see(".selected", text("%,d traces, %,d failed", all, failed));
-        browser.click(".summary a", "have errors");
-        browser.see(".summary", text("of %,d · %,d failed", withErrors, failed));
+        browser.click(".summary a", "failed");
+        browser.see(".summary", text("%,d failed of %,d requests", failed, failed));
+    }
+
+    @Test
+    void aDragSelectsTheRequestsThatItShows(Browser browser) {
+        browser.open(tempo.address("/ui/?limit=1"));
+        browser.see(".heat", "");
+        browser.drag(".durations svg", 0.3, 0.1, 0.8, 0.5);
+        String selected = browser.see(".selected b", "requests").getText();
+        browser.click(".selected a", "What changed");
+        browser.see(".sides p:first-child", " of " + selected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"search, .heat", "changes, .call-tree", "explore, .groups tbody", "map, .calls"})
+    void aPageSendsFewQueriesAndJoinsNoTraces(String page, String awaited, Browser browser) {
+        browser.open(tempo.address("/ui/?p=" + page));
+        browser.see(awaited, "");
+        assertThat(browser.requests())
+                .filteredOn(address -> address.contains("/api/"))
+                .map(address -> URLDecoder.decode(address, StandardCharsets.UTF_8))
+                .hasSizeLessThan(page.equals("explore") ? 14 : 10)
+                .filteredOn(address -> !address.contains("join=false"))
+                .noneMatch(
+                        address -> address.matches(".*(trace:|nestedSetLeft|span:service|} &&).*"));
     }
 
     @Test

@@ -70,31 +70,28 @@ class RequestsTest {
         open(browser, "search");
         browser.see(".found", "GET /open");
         browser.click(".summary a", "1 failed");
-        browser.see(".summary b", "1 trace");
+        browser.see(".summary", "1 trace");
         browser.see(".found", "POST /refund");
     }
 
     @Test
-    void theTotalsComeFromTheHeatmapAndIncludeTracesWithoutDuration(Browser browser)
+    void theTotalsComeWithTheHeatmapAndIncludeRequestsWithoutDurationOrRoot(Browser browser)
             throws Exception {
         addMoreThanAPage("");
         open(browser, "search");
-        assertThat(browser.see(".summary p", "failed").getText()).endsWith("of 80 · 40 failed");
-        browser.see(".chart-key", "traces by start and duration");
-        assertThat(browser.requests())
-                .filteredOn(address -> address.contains("api/metrics"))
-                .anyMatch(address -> address.contains("histogram_over_time"))
-                .noneMatch(address -> address.matches(".*count_over_time.*outcome.*"));
+        browser.see(".summary b", "40 failed of 80 requests");
+        browser.see(".heat", "");
+        assertThat(browser.requests()).noneMatch(address -> address.contains("histogram"));
         browser.click(".summary a", "40 failed");
-        browser.see(".summary b", "40 traces");
+        browser.see(".summary", "40 traces");
     }
 
     @Test
-    void theTotalsOfSampledTracesCountOnlyTheStoredOnes(Browser browser) throws Exception {
+    void theTotalsOfSampledTracesAreEstimates(Browser browser) throws Exception {
         addMoreThanAPage("ot=th:c");
         open(browser, "search");
         browser.see(".note", "These traces were sampled");
-        assertThat(browser.see(".summary p", "failed").getText()).endsWith("of 80 · 40 failed");
+        browser.see(".summary b", "40 failed of about 140 requests");
     }
 
     @Test
@@ -125,7 +122,7 @@ class RequestsTest {
                 .contains("tax.example", "postgresql db-1", "postgresql db-2");
         assertThat(browser.count(".call.bad")).isZero();
         browser.click(".calls a", "1 refused");
-        browser.see(".summary b", "1 trace");
+        browser.see(".summary", "1 trace");
     }
 
     @Test
@@ -173,7 +170,7 @@ class RequestsTest {
         below(span("kiosk", "pay"), "phone", "tap").setStartTimeUnixNano(1).setEndTimeUnixNano(2);
         span("kiosk", "list");
         open(browser, "search");
-        browser.see(".summary b", "2 traces");
+        browser.see(".summary", "2 traces");
         assertThat(browser.see(".durations svg", "").getText())
                 .containsPattern("\\d\\d:\\d\\d:\\d\\d");
     }

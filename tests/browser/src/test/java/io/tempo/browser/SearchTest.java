@@ -15,16 +15,16 @@ class SearchTest {
     @Test
     void aPartOfThePictureIsSelectedWithKeys(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?limit=20"));
-        browser.see(".summary", "20 traces, the newest of 40");
+        browser.see(".summary", "of 40 requests · the newest 20 traces");
         browser.type(PICTURE, Keys.chord(Keys.CONTROL, "a"));
-        browser.see(".selected", "40 traces");
+        browser.see(".selected", "40 requests");
         browser.type(PICTURE, Keys.chord(Keys.SHIFT, Keys.ARROW_DOWN, Keys.ARROW_DOWN));
         browser.press(Keys.ENTER, Keys.TAB, Keys.ENTER);
-        browser.see("#query", "{ trace:duration <= ");
+        browser.see("#query", "{ nestedSetParent < 0 && duration <= ");
         browser.see(".range option:checked", "–");
 
         browser.back();
-        browser.see(".summary", "20 traces, the newest of 40");
+        browser.see(".summary", "of 40 requests · the newest 20 traces");
         browser.type(PICTURE, Keys.chord(Keys.CONTROL, "a"));
         browser.press(Keys.ENTER, Keys.ENTER);
         browser.see(".selection", "Compare");
@@ -34,9 +34,9 @@ class SearchTest {
     void showMoreAddsTheNextPageOfTwoWeeks(Browser browser, RunningTempo tempo) {
         // ExploreTest adds older traces to the shared server.
         browser.open(tempo.address("/ui/?limit=15&since=14d&q=%7B%20name%20!=%20%22Brew%22%20%7D"));
-        browser.see(".summary", "15 traces, the newest of 40");
+        browser.see(".summary", "of 40 requests · the newest 15 traces");
         browser.click(".more button", "Show more");
-        browser.see(".summary b", "40 traces");
+        browser.see(".summary", "40 traces");
 
         browser.open(tempo.address("/ui/?since=14d&q=%7B%7D%20%7C%20count_over_time()"));
         browser.see(".measured", "count_over_time()");

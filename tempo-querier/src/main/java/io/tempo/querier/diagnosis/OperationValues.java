@@ -1,0 +1,240 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
+
+import com.google.common.collect.Lists;
+import com.google.common.collect.Multimaps;
+
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.census.Member;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.names.Masks;
+import io.tempo.core.names.Operations;
+import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.traceql.metrics.Series;
+import io.tempo.core.traceql.metrics.TimeAxis;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * How often each value of each field occurs in the spans of one operation, in a uniform sample of
+ * each side of a comparison.
+ *
+ * @param query TraceQL for its spans
+ */
+public record OperationValues(
+        String service, String operation, String query, List<Field> current, List<Field> baseline) {
+
+    private static final int MAX_OPERATIONS = 6;
+    private static final int TRACES = 2000;
+
+    /** A value that is not among so many most frequent ones has a share of at most 2%. */
+    private static final int MAX_VALUES = 50;
+
+    private static final String META_TYPE = "__meta_type";
+
+    /** One {@code compare()} counts two sets of spans. */
+    private static final List<String> GROUPS = List.of("selection", "baseline");
+
+    /**
+     * A field, by its name in {@code compare()}.
+     *
+     * @param spans those that have it
+     * @param values the most frequent ones
+     */
+    public record Field(String key, long spans, List<Value> values) {}
+
+    /**
+     * A value of a field.
+     *
+     * @param literal in TraceQL syntax; null for lists and the like, which cannot be compared
+     */
+    public record Value(String value, String literal, long spans) {}
+
+    /**
+     * Counts the operations of some calls and the entry spans above them, which have the request's
+     * parameters; if both sides have none of these, the busiest roots.
+     */
+    static List<OperationValues> of(
+            Sides sides,
+            CallTree tree,
+            List<CallNode> leading,
+            UnaryOperator<String> services,
+            List<String> warnings)
+            throws InterruptedException {
+        List<CallNode> calls = callsAround(leading);
+        if (calls.isEmpty()) {
+            calls = callsAround(tree.nodes().stream().filter(CallNode::isRoot).toList());
+        }
+        List<OperationValues> counted = new ArrayList<>();
+        for (var ofEntry :
+                Multimaps.index(calls, call -> entryOf(call).operation()).asMap().entrySet()) {
+            Collection<Member> current = membersOf(sides.now(), ofEntry.getKey(), null);
+            Collection<Member> baseline = membersOf(sides.before(), ofEntry.getKey(), sides.now());
+            List<Operation> operations =
+                    Lists.transform(List.copyOf(ofEntry.getValue()), CallNode::operation);
+            for (List<Operation> pair : Lists.partition(operations, GROUPS.size())) {
+                List<Series> now = compare(sides.now().population(), current, pair, warnings);
+                List<Series> before =
+                        compare(sides.before().population(), baseline, pair, warnings);
+                for (int i = 0; i < pair.size(); i++) {
+                    counted.add(
+                            new OperationValues(
+                                    services.apply(pair.get(i).service()),
+                                    pair.get(i).name(),
+                                    filterOf(List.of(pair.get(i))),
+                                    fieldsIn(now, GROUPS.get(i)),
+                                    fieldsIn(before, GROUPS.get(i))));
+                }
+            }
+        }
+        return counted;
+    }
+
+    /** Of the calls, their entries and their roots, those on both sides; each operation once. */
+    private static List<CallNode> callsAround(List<CallNode> leading) {
+        Map<List<String>, CallNode> calls = new LinkedHashMap<>();
+        for (CallNode first : leading) {
+            for (CallNode call : List.of(first, entryOf(first), first.root())) {
+                if (!call.allVisits(CURRENT).isEmpty() && !call.allVisits(BASELINE).isEmpty()) {
+                    calls.putIfAbsent(
+                            List.of(call.operation().service(), call.operation().name()), call);
+                }
+            }
+        }
+        return calls.values().stream().limit(MAX_OPERATIONS).toList();
+    }
+
+    private static CallNode entryOf(CallNode call) {
+        return call.isRoot()
+                        || !call.parent().operation().service().equals(call.operation().service())
+                ? call
+                : entryOf(call.parent());
+    }
+
+    /**
+     * The traces of a side that pass an entry operation. {@code compare()} knows no weights, so all
+     * strata are drawn with the same density.
+     *
+     * @param other the side whose traces are left out; null for none
+     */
+    private static List<Member> membersOf(Traffic side, Operation entry, Traffic other)
+            throws InterruptedException {
+        Population population = side.population();
+        if (!population.isCounted()) {
+            // Only the side's own sample has been tested against its query.
+            Set<TraceId> uniform = side.representatives();
+            return Population.membersOf(side.traces()).stream()
+                    .filter(member -> uniform.contains(member.trace()))
+                    .toList();
+        }
+        List<Sample.Drawn> strata =
+                Drawing.choose(population.census(), population.sizesOf(List.of(entry), TRACES), 1);
+        double weight = strata.stream().mapToDouble(Sample.Drawn::weight).max().orElse(1);
+        Map<TraceId, Member> members = new HashMap<>();
+        for (Sample.Drawn one : strata) {
+            one.first((int) Math.ceil(one.members().size() * one.weight() / weight))
+                    .members()
+                    .forEach(member -> members.put(member.trace(), member));
+        }
+        if (other != null && other.population().selection().overlaps(population.selection())) {
+            members.keySet()
+                    .removeAll(
+                            other.population().amongMembers(members.values(), population.copies()));
+        }
+        return List.copyOf(members.values());
+    }
+
+    private static List<Series> compare(
+            Population side, Collection<Member> traces, List<Operation> pair, List<String> warnings)
+            throws InterruptedException {
+        if (traces.isEmpty()) {
+            return List.of();
+        }
+        var answer =
+                side.source()
+                        .metrics(
+                                "%s | compare(%s, %d)"
+                                        .formatted(
+                                                filterOf(pair),
+                                                filterOf(pair.subList(0, 1)),
+                                                MAX_VALUES),
+                                TimeAxis.instant(
+                                        side.selection().nanos().min(),
+                                        side.selection().nanos().max() + 1),
+                                traces,
+                                side.copies());
+        warnings.addAll(answer.warnings());
+        return answer.series();
+    }
+
+    private static String filterOf(List<Operation> operations) {
+        return operations.stream()
+                .map(one -> Operations.condition(one.service(), one.name()))
+                .map(condition -> operations.size() > 1 ? "(" + condition + ")" : condition)
+                .collect(Collectors.joining(" || ", "{ ", " }"));
+    }
+
+    private static List<Field> fieldsIn(List<Series> series, String group) {
+        Map<String, Long> totals = new TreeMap<>();
+        Map<String, List<Value>> values = new HashMap<>();
+        for (Series one : series) {
+            String type = KeyValues.text(one.labels(), META_TYPE);
+            long spans = Math.round(one.values()[0]);
+            for (KeyValue label : one.labels()) {
+                if (label.getKey().equals(META_TYPE) || spans == 0) {
+                    continue;
+                }
+                if (type.equals(group)) {
+                    values.computeIfAbsent(label.getKey(), _ -> new ArrayList<>())
+                            .add(valueOf(label, spans));
+                } else if (type.equals(group + "_total")) {
+                    totals.put(label.getKey(), spans);
+                }
+            }
+        }
+        List<Field> fields = new ArrayList<>();
+        totals.forEach(
+                (key, spans) ->
+                        fields.add(new Field(key, spans, values.getOrDefault(key, List.of()))));
+        return fields;
+    }
+
+    private static Value valueOf(KeyValue label, long spans) {
+        AnyValue value = label.getValue();
+        String text = textOf(value);
+        boolean isKeyword = label.getKey().matches("(span:)?(kind|status)");
+        return new Value(
+                text,
+                switch (value.getValueCase()) {
+                    case STRING_VALUE -> isKeyword ? text : Masks.literal(text);
+                    case INT_VALUE, DOUBLE_VALUE, BOOL_VALUE -> text;
+                    default -> null;
+                },
+                spans);
+    }
+
+    private static String textOf(AnyValue value) {
+        return switch (value.getValueCase()) {
+            case INT_VALUE -> Long.toString(value.getIntValue());
+            case DOUBLE_VALUE -> Double.toString(value.getDoubleValue());
+            case BOOL_VALUE -> Boolean.toString(value.getBoolValue());
+            case ARRAY_VALUE ->
+                    value.getArrayValue().getValuesList().stream()
+                            .map(OperationValues::textOf)
+                            .collect(Collectors.joining(", ", "[", "]"));
+            default -> value.getStringValue();
+        };
+    }
+}
