@@ -1,6 +1,7 @@
 import { render } from 'preact';
 
 import './style/main.css';
+import { followClock } from './state/clock';
 import { applyTheme } from './state/settings';
 import { followLinks } from './state/url';
 import { takeDroppedFiles } from './trace/file';
@@ -10,5 +11,6 @@ import { Page } from './views/page/Page';
 askAhead();
 applyTheme();
 followLinks();
+followClock();
 takeDroppedFiles();
 render(<Page />, document.getElementById('app')!);

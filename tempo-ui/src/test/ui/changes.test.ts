@@ -1,8 +1,9 @@
-import type { FieldValues } from '../../main/ui/api/changes';
+import type { FieldValues, Finding } from '../../main/ui/api/changes';
 import { FAILED_REQUESTS } from '../../main/ui/query/conditions';
 import { sidesOf } from '../../main/ui/query/sides';
 import type { View } from '../../main/ui/state/url';
 import { ranked } from '../../main/ui/views/changes/attributes';
+import { folded } from '../../main/ui/views/changes/consequences';
 import { comparisonOf } from '../../main/ui/views/changes/differences';
 import { equal, test } from './testing';
 
@@ -92,4 +93,19 @@ test('the version leads its card; outcomes, threads and chance come last', () =>
 test('an operation without other spans is not compared', () => {
   const spans = counted({ 'span.tenant': { a: 30 } });
   equal(ranked([{ operation, ...comparisonOf(spans, []) }], []), []);
+});
+
+test("a caller's self time, and calls that an error removes, fold under their cause", () => {
+  const tree = [null, 0, 1, 0, null, 4].map((parent, id) => ({ id, parent }));
+  const kinds = (...findings: [Finding['kind'], number][]) =>
+    folded(
+      findings.map(([kind, id]) => ({ kind, nodes: [id] }) as Finding),
+      tree,
+    ).map(({ finding, consequences }) => `${finding.kind} ${consequences.length}`);
+  equal(kinds(['more_calls', 2], ['slower', 1], ['slower', 3]), ['more_calls 1', 'slower 0']);
+  equal(kinds(['errors', 2], ['fewer_calls', 3], ['fewer_calls', 5], ['fewer_calls', 0]), [
+    'errors 1',
+    'fewer_calls 0',
+    'fewer_calls 0',
+  ]);
 });

@@ -50,7 +50,7 @@ export interface ErrorGroup {
   /** Selects its spans. */
   query: string;
   roots: { service: string; operation: string; requests: number }[];
-  examples: (Example & { startUnixMs: number })[];
+  examples: (Example & { startUnixMs: number; message: string })[];
 }
 
 /** The response of `/api/errors`. */
@@ -74,6 +74,7 @@ export interface ErrorGroups {
 
 /** The response of `/api/errors/{id}`: who is hit by the errors of a group. */
 export interface Impact {
+  group: ErrorGroup;
   text: string;
   warnings: string[];
   fields: {

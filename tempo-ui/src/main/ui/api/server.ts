@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { duration } from '../parts/format';
 import { useAnswer } from '../state/answer';
+import { useTicks } from '../state/clock';
 import { rangeOf, type Range } from '../state/range';
 import { currentView, type View } from '../state/url';
 import { ask } from './client';
@@ -61,5 +62,6 @@ export async function measurable(range: Range): Promise<Measurable> {
 
 /** The part of a view's range that metrics queries can cover. `again` counts the user's refreshes. */
 export function useMeasurable(view: View, again: number): Partial<Measurable> {
-  return useAnswer(() => measurable(rangeOf(view)), [view.since, view.start, view.end, view.tenant, again]).value ?? {};
+  const causes = [view.since, view.start, view.end, view.tenant, again, useTicks()];
+  return useAnswer(() => measurable(rangeOf(view)), causes).value ?? {};
 }

@@ -101,6 +101,15 @@ export function Problem({ failure, part }: { failure: unknown; part?: string }) 
   );
 }
 
+/** Stands for the content of a page until its first answer. */
+export function Loading({ text }: { text: string }) {
+  return (
+    <p class="loading older" role="status">
+      {text}
+    </p>
+  );
+}
+
 /** A notice that the page covers less than the requested time range. */
 export function OnlyTheLast({ length }: { length: string | undefined }) {
   return length === undefined ? null : (

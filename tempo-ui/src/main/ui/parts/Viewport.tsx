@@ -15,6 +15,8 @@ interface Props {
   /** The size of the picture. */
   width: number;
   height: number;
+  /** The point that is in view at first, if not all is. */
+  centre?: { x: number; y: number };
   children: ComponentChildren;
 }
 
@@ -30,7 +32,7 @@ const READABLE = 0.8;
 const ABOVE = 185;
 
 /** An SVG picture that fits the window at first. Buttons, keys and Ctrl with the wheel zoom it; dragging and the arrow keys move it. */
-export function Viewport({ label, width: wide, height: high, children }: Props) {
+export function Viewport({ label, width: wide, height: high, centre, children }: Props) {
   const { element, width } = useWidth<HTMLDivElement>();
   const [moved, setMoved] = useState<Transform>();
   const drag = useRef<{ x: number; y: number; from: Transform; dragged: boolean }>();
@@ -38,10 +40,13 @@ export function Viewport({ label, width: wide, height: high, children }: Props) 
   const least = Math.min(1, width / wide, Math.max(LOWEST, innerHeight - ABOVE) / high);
   const first = width < NARROW ? Math.max(least, READABLE) : least;
   const height = Math.max(LOWEST, Math.min(innerHeight - ABOVE, Math.ceil(high * first)));
-  useEffect(
-    () => setMoved(first > least ? { scale: first, x: 0, y: (height - high * first) / 2 } : undefined),
-    [wide, high, width],
-  );
+  const [left, top] = centre
+    ? [
+        Math.min(0, width / 2 - centre.x * first),
+        high * first > height ? Math.min(0, height / 2 - centre.y * first) : (height - high * first) / 2,
+      ]
+    : [0, (height - high * first) / 2];
+  useEffect(() => setMoved(first > least ? { scale: first, x: left, y: top } : undefined), [wide, high, width]);
   const now = moved ?? { scale: least, x: (width - wide * least) / 2, y: (height - high * least) / 2 };
   // The centre of the viewport stays within the picture.
   const move = ({ scale, x, y }: Transform) =>

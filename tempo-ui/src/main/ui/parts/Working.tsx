@@ -1,10 +1,23 @@
+import { tick, useHeld } from '../state/clock';
 import { retry } from '../state/retry';
 import { CANCELLED, useWork } from '../state/work';
+import { time } from './format';
 
 /** Says how far the queries of the page are, and lets the user stop them. */
 export function Working() {
   const all = useWork();
+  const held = useHeld();
   const running = all.filter(({ signal }) => !signal.aborted);
+  if (all.length === 0 && held !== undefined) {
+    return (
+      <p key="held" class="working">
+        <span>{`As of ${time(held)}`}</span>
+        <button type="button" onClick={tick}>
+          Refresh
+        </button>
+      </p>
+    );
+  }
   if (running.length === 0) {
     return all.length === 0 ? null : (
       <p key="cancelled" class="working">

@@ -10,8 +10,23 @@ export interface Colour {
 const HUES = [255, 150, 75, 310, 200, 115, 345];
 const COLOURS = 2 * HUES.length;
 
-/** By FNV-1a. */
+/** The colours that services have got since the page was loaded. */
+const given = new Map<string, number>();
+
+/** The colour that the name hashes to; if another service has that, the next free one as long as there is one. */
 function indexOf(service: string): number {
+  if (!given.has(service) && given.size < COLOURS) {
+    let index = hashOf(service);
+    while ([...given.values()].includes(index)) {
+      index = (index + 1) % COLOURS;
+    }
+    given.set(service, index);
+  }
+  return given.get(service) ?? hashOf(service);
+}
+
+/** By FNV-1a. */
+function hashOf(service: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < service.length; i++) {
     hash = Math.imul(hash ^ service.charCodeAt(i), 0x01000193) >>> 0;
@@ -19,7 +34,7 @@ function indexOf(service: string): number {
   return hash % COLOURS;
 }
 
-/** A service's colour. It follows from the name alone, so it is the same for everyone. */
+/** A service's colour. It is the same in all views. */
 export function hue(service: string): Colour {
   return hueAt(indexOf(service));
 }

@@ -3,7 +3,7 @@ import { useId, useState } from 'preact/hooks';
 import { fieldNames, fieldValues } from '../api/tags';
 import { focusFirst } from '../parts/Parts';
 import type { Range } from '../state/range';
-import { conditionsOf, conditionText, FAILED, queryOf, type Condition } from './conditions';
+import { conditionsOf, FAILED, FULL_SERVICE, OPERATION, queryOf, TRACE_FAILED, type Condition } from './conditions';
 import { stagesOf, written } from './stages';
 import { COMPARISONS } from './tokens';
 import { conditionOf, scoped } from './typed';
@@ -17,89 +17,61 @@ interface Props {
 
 const SERVICE = 'resource.service.name';
 
-/**
- * A form for the query's span filter. It edits the query text, and is disabled if the filter is more than a list of
- * conditions.
- */
+/** Adds conditions to the text of a query that is a list of them. It offers only fields that the text lacks. */
 export function Builder({ query, range, onRun }: Props) {
   const [open, setOpen] = useState(false);
   const stages = stagesOf(query);
   const conditions = conditionsOf(stages.spans);
   if (!conditions) {
-    return <p class="builder hint">This query is more than a list of conditions: edit its text.</p>;
+    return null;
   }
-  const run = (changed: Condition[]) => onRun(written({ ...stages, spans: queryOf(changed) }));
-  const find = (field: string, operator: string) =>
-    conditions.find((c) => c.field === field && c.operator === operator);
-  const front = [find(SERVICE, '='), find('name', '='), find(FAILED.field, '='), find('duration', '>=')];
-  const [service, name, outcome, least] = front;
-  const set = (old: Condition | undefined, field: string, operator: string, value: string) => {
-    const added = value === '' ? [] : [{ field, operator, value }];
-    run(old ? conditions.flatMap((c) => (c === old ? added : [c])) : [...conditions, ...added]);
-  };
-  const rest = conditions.filter((c) => !front.includes(c));
-  const without = (condition?: Condition) => conditions.filter((c) => c !== condition);
+  const add = (condition: Condition) => onRun(written({ ...stages, spans: queryOf([...conditions, condition]) }));
+  const lacks = (...fields: string[]) => !conditions.some(({ field }) => fields.includes(field));
+  const values = (label: string, field: string) => (
+    <ValueField
+      label={label}
+      field={field}
+      others={queryOf(conditions)}
+      range={range}
+      onSet={(value) => add({ field, operator: '=', value })}
+    />
+  );
   return (
     <div class={open ? 'builder' : 'builder closed'} role="group" aria-label="Conditions">
       <button type="button" class="quiet narrow" aria-expanded={open} onClick={() => setOpen(!open)}>
         Filters
       </button>
-      <ValueField
-        label="Service"
-        field={SERVICE}
-        value={service?.value}
-        others={queryOf(without(service))}
-        range={range}
-        onSet={(v) => set(service, SERVICE, '=', v)}
-      />
-      <ValueField
-        label="Operation"
-        field="name"
-        value={name?.value}
-        others={queryOf(without(name))}
-        range={range}
-        onSet={(v) => set(name, 'name', '=', v)}
-      />
-      <label>
-        <span>Outcome</span>
-        <select
-          value={outcome?.value ?? ''}
-          onChange={(event) => set(outcome, FAILED.field, '=', event.currentTarget.value)}
-        >
-          <option value="">any</option>
-          {['failed', 'refused', 'cancelled', 'ok'].map((word) => (
-            <option value={`"${word}"`}>{word}</option>
-          ))}
-        </select>
-      </label>
-      <label>
-        <span>Min. duration</span>
-        <input
-          placeholder="any"
-          value={least?.value ?? ''}
-          pattern="\s*[\d.]+\s*(ns|us|µs|ms|s|m|h)?\s*"
-          title="a number and a unit, such as 100ms or 1.5s"
-          onChange={(event) => {
-            if (event.currentTarget.reportValidity()) {
-              const typed = event.currentTarget.value.replace(/\s/g, '');
-              set(least, 'duration', '>=', /[\d.]$/.test(typed) ? `${typed}ms` : typed);
-            }
-          }}
-        />
-      </label>
-      {rest.map((condition) => (
-        <span class="chip">
-          <code>{conditionText(condition)}</code>
-          <button
-            type="button"
-            aria-label={`Remove ${condition.field || condition.value}`}
-            onClick={() => run(without(condition))}
-          >
-            ×
-          </button>
-        </span>
-      ))}
-      <NewCondition query={stages.spans} range={range} onAdd={(condition) => run([...conditions, condition])} />
+      {lacks(SERVICE, FULL_SERVICE) && values('Service', SERVICE)}
+      {lacks('name', OPERATION) && values('Operation', 'name')}
+      {lacks(FAILED.field, TRACE_FAILED.field, 'status') && (
+        <label>
+          <span>Outcome</span>
+          <select onChange={(event) => add({ ...FAILED, value: event.currentTarget.value })}>
+            <option value="">any</option>
+            {['failed', 'refused', 'cancelled', 'ok'].map((word) => (
+              <option value={`"${word}"`}>{word}</option>
+            ))}
+          </select>
+        </label>
+      )}
+      {lacks('duration', 'trace:duration') && (
+        <label>
+          <span>Min. duration</span>
+          <input
+            placeholder="any"
+
+            pattern="\s*[\d.]+\s*(ns|us|µs|ms|s|m|h)?\s*"
+            title="a number and a unit, such as 100ms or 1.5s"
+            onChange={(event) => {
+              if (event.currentTarget.value && event.currentTarget.reportValidity()) {
+                const typed = event.currentTarget.value.replace(/\s/g, '');
+                add({ field: 'duration', operator: '>=', value: /[\d.]$/.test(typed) ? `${typed}ms` : typed });
+              }
+            }}
+          />
+        </label>
+      )}
+      <NewCondition query={stages.spans} range={range} onAdd={add} />
     </div>
   );
 }
@@ -107,13 +79,13 @@ export function Builder({ query, range, onRun }: Props) {
 interface ValueProps {
   label: string;
   field: string;
-  value: string | undefined;
+
   others: string;
   range: () => Range;
   onSet(value: string): void;
 }
 
-function ValueField({ label, field, value, others, range, onSet }: ValueProps) {
+function ValueField({ label, field, others, range, onSet }: ValueProps) {
   const list = useId();
   const [values, setValues] = useState<string[]>([]);
   return (
@@ -122,9 +94,9 @@ function ValueField({ label, field, value, others, range, onSet }: ValueProps) {
       <input
         placeholder="any"
         list={list}
-        value={value === undefined ? '' : plain(value)}
+
         onFocus={async () => setValues(await fieldValues(field, others, range()))}
-        onChange={(event) => onSet(event.currentTarget.value === '' ? '' : JSON.stringify(event.currentTarget.value))}
+        onChange={(event) => event.currentTarget.value && onSet(JSON.stringify(event.currentTarget.value))}
       />
       <datalist id={list}>
         {values.map((known) => (

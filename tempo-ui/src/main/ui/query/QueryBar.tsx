@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError } from '../api/client';
@@ -28,10 +29,12 @@ interface Props {
   /** Whether the view has no selectable time range. */
   timeless?: boolean;
   onAgain(): void;
+  /** More controls, before the button. */
+  children?: ComponentChildren;
 }
 
 /** The query and time range of a view. */
-export function QueryBar({ view, action, failure, timeless = false, onAgain }: Props) {
+export function QueryBar({ view, action, failure, timeless = false, onAgain, children }: Props) {
   const query = view.q ?? '';
   const [draft, setDraft] = useState(query);
   useEffect(() => setDraft(query), [query]);
@@ -92,6 +95,7 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain }: P
             <Library query={draft} onRun={run} />
           </div>
           {!timeless && <RangeField view={view} />}
+          {children}
           <button type="button" class="main run" onClick={() => run(draft)}>
             {action}
           </button>

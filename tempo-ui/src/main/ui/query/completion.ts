@@ -2,6 +2,8 @@ import { fieldNames, fieldValues } from '../api/tags';
 import type { Range } from '../state/range';
 import { recentQueries } from '../state/recent';
 import { placeAt, type Place, type Wanted } from './place';
+import { isPlain, scoped } from './typed';
+import { plain } from './words';
 
 export interface Suggestion {
   text: string;
@@ -65,8 +67,12 @@ export async function complete(text: string, cursor: number, asked: boolean, ran
   if (wanted === 'query') {
     return { from, to, options: recentQueries().map((query) => ({ text: query })) };
   }
+  const pair = isPlain(text) ? /([\w.:-]+)!?=([^\s"]*)$/.exec(text.slice(0, cursor)) : null;
+  if (pair) {
+    return { from: cursor - pair[2]!.length, to: cursor, options: await valuesOfKey(pair[1]!, pair[2]!, range) };
+  }
   if (wanted === 'words') {
-    return { from, to, options: await named(place.typed, range) };
+    return { from, to, options: (await Promise.all([named(place.typed, range), keys(place.typed, range)])).flat() };
   }
   if (wanted === 'more stages' && !asked) {
     return { from, to, options: [] };
@@ -107,6 +113,25 @@ async function named(words: string, range: Range): Promise<Suggestion[]> {
     ),
   );
   return found.flat();
+}
+
+/** The words with their last one completed to a `key=`. */
+async function keys(words: string, range: Range): Promise<Suggestion[]> {
+  const last = /\S*$/.exec(words)![0];
+  return [...new Set((await fieldNames('', range)).map((name) => name.replace(/^(span|resource)\./, '')))]
+    .filter((key) => /^[\w.-]+$/.test(key) && key.includes(last.toLowerCase()))
+    .slice(0, MOST / 2)
+    .map((key) => ({ text: `${words.slice(0, -last.length)}${key}=`, label: `${key}=`, about: 'field' }));
+}
+
+/** What may follow `key=`. */
+async function valuesOfKey(key: string, typed: string, range: Range): Promise<Suggestion[]> {
+  const field = scoped(key, await fieldNames('', range));
+  return (field ? await fieldValues(field, '', range, typed) : [])
+    .map((value) => (/^"[^\s"*\\]+"$/.test(value) ? plain(value) : value))
+    .filter((value) => value !== typed && value.toLowerCase().includes(typed.toLowerCase()))
+    .slice(0, MOST)
+    .map((value) => ({ text: `${value} ` }));
 }
 
 async function fromServer({ wanted, field, others }: Place, typed: string, range: Range): Promise<string[]> {

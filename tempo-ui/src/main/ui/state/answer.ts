@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
+import { awaited, byClock } from './clock';
 import { useRetries } from './retry';
 import { CANCELLED, Work } from './work';
 
@@ -29,12 +30,17 @@ export function useAnswer<T>(
   useEffect(() => {
     let interim: T | undefined;
     const work = new Work(() => setAnswer({ value: interim, failure: CANCELLED, running: false }));
-    if (inBackground) {
+    // What the clock asks for replaces the old answer without a sign, and only as a whole.
+    const isQuiet = byClock();
+    if (inBackground || isQuiet) {
       work.end();
     }
     const due = performance.now() + INTERIM_AFTER_MS;
     let timer: number | undefined;
     const show = (value: T) => {
+      if (isQuiet) {
+        return;
+      }
       interim = value;
       clearTimeout(timer);
       timer = setTimeout(
@@ -49,10 +55,14 @@ export function useAnswer<T>(
         setAnswer({ ...outcome, running: false });
       }
     };
-    setAnswer((old) => ({ value: old.value, running: true }));
-    ask(work.signal, show).then(
-      (value) => settle({ value }),
-      (failure: unknown) => settle({ value: interim, failure }),
+    if (!isQuiet) {
+      setAnswer((old) => ({ value: old.value, running: true }));
+    }
+    awaited(
+      ask(work.signal, show).then(
+        (value) => settle({ value }),
+        (failure: unknown) => settle({ value: isQuiet ? answer.value : interim, failure }),
+      ),
     );
     return () => work.abort();
   }, [...causes, retries]);

@@ -8,7 +8,7 @@ export interface Range {
 
 export const DEFAULT_SINCE = '1h';
 
-const SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86400 };
+const SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86400, w: 7 * 86400 };
 
 /** The range of a view: either relative to now, or absolute. */
 export function rangeOf(view: View, now = Date.now()): Range {
@@ -24,8 +24,18 @@ export function rangeOf(view: View, now = Date.now()): Range {
 
 /** Parses a duration such as `15m` into seconds. */
 export function secondsOf(length: string): number | undefined {
-  const [, count, unit] = /^(\d+)([smhd])$/.exec(length) ?? [];
+  const [, count, unit] = /^(\d+)([smhdw])$/.exec(length) ?? [];
   return count && unit ? Number(count) * SECONDS[unit]! : undefined;
+}
+
+/** The parameters of a range. One that reaches the present keeps its length, and follows the clock. */
+export function rangeParameters({ start, end }: Range, now = Date.now()): View {
+  const [unit, size] = Object.entries(SECONDS).findLast(
+    ([name, seconds]) => name !== 'w' && (end - start) % seconds === 0,
+  )!;
+  return end >= Math.floor(now / 1000)
+    ? { since: `${(end - start) / size}${unit}`, start: undefined, end: undefined }
+    : { since: undefined, start: String(Math.max(1, start)), end: String(end) };
 }
 
 /** The last quarter of a range: what "now" means when it is compared with the time before. */

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
+import { pause } from '../state/clock';
 import type { Trace } from './model';
 import { OpenTrace } from './openTrace';
 
@@ -35,7 +36,7 @@ export function useCompleted(first: OpenTrace | undefined): OpenTrace | undefine
     void (async () => {
       let { trace } = first;
       for (let round = 0, took = 0; round < PAUSES_MILLIS.length && mayGrow(trace); round++) {
-        await new Promise((resolve) => setTimeout(resolve, Math.max(PAUSES_MILLIS[round]!, IDLE_FACTOR * took)));
+        await pause(Math.max(PAUSES_MILLIS[round]!, IDLE_FACTOR * took));
         if (ended) {
           return;
         }

@@ -2,8 +2,9 @@ import { useState } from 'preact/hooks';
 
 import type { Changes, Finding, Side } from '../../api/changes';
 import { visible } from '../../api/values';
-import { amount, shortened } from '../../parts/format';
+import { amount, count, shortened } from '../../parts/format';
 import { linkTo } from '../../state/url';
+import { folded } from './consequences';
 
 const AT_FIRST = 5;
 const KINDS: Record<Finding['kind'], string> = {
@@ -21,13 +22,14 @@ export function isWorse({ kind, usual }: Finding): boolean {
 
 /** The differences in words, each with the way to its traces. */
 export function Findings({
-  changes: { findings, omittedFindings },
+  changes: { findings: all, omittedFindings, tree },
   current: { range },
 }: {
   changes: Changes;
   current: Side;
 }) {
-  const [all, setAll] = useState(false);
+  const [isWhole, setWhole] = useState(false);
+  const findings = folded(all, tree);
   const times = { start: String(range.start), end: String(range.end) };
   if (findings.length === 0) {
     return (
@@ -40,8 +42,8 @@ export function Findings({
   return (
     <>
       <ol class="findings">
-        {findings.slice(0, all ? undefined : AT_FIRST).map((finding) => {
-          const { kind, text, query, example, baselineExample, shared, usual } = finding;
+        {findings.slice(0, isWhole ? undefined : AT_FIRST).map(({ finding, consequences }) => {
+          const { kind, text, message, query, example, baselineExample, shared, usual } = finding;
           return (
             <li class={isWorse(finding) ? 'worse' : 'better'}>
               <span class="kind" title={usual ? 'It was the same before the selected time' : undefined}>
@@ -64,6 +66,11 @@ export function Findings({
                 )}
                 <a href={linkTo({ ...times, q: query })}>Traces</a>
               </span>
+              {message && (
+                <p class="shared">
+                  <q>{visible(shortened(message, 240))}</q>
+                </p>
+              )}
               {shared.length > 0 && (
                 <p class="shared">
                   {shared.map(
@@ -77,15 +84,23 @@ export function Findings({
                   )}
                 </p>
               )}
+              {consequences.length > 0 && (
+                <details class="shared">
+                  <summary>{count(consequences.length, 'consequence')}</summary>
+                  {consequences.map((one) => (
+                    <p>{visible(one.text)}</p>
+                  ))}
+                </details>
+              )}
             </li>
           );
         })}
       </ol>
-      {all && omittedFindings > 0 && (
+      {isWhole && omittedFindings > 0 && (
         <p class="hint">{`and ${omittedFindings.toLocaleString('en')} less important ones`}</p>
       )}
-      {findings.length > AT_FIRST && !all && (
-        <button type="button" onClick={() => setAll(true)}>{`Show ${findings.length - AT_FIRST} more`}</button>
+      {findings.length > AT_FIRST && !isWhole && (
+        <button type="button" onClick={() => setWhole(true)}>{`Show ${findings.length - AT_FIRST} more`}</button>
       )}
     </>
   );

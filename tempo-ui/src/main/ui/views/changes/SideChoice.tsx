@@ -10,14 +10,14 @@ import { againstOf, isEarlierTime, selectedRange, selectionFilter, type Against 
 import { selecting } from '../../query/spanFilters';
 import type { Answer } from '../../state/answer';
 import { latestOf, type Range } from '../../state/range';
-import { change, linkTo, type View } from '../../state/url';
+import { change, show, type View } from '../../state/url';
 
-const TABS: Record<Against, string> = {
-  before: 'Now and before',
-  yesterday: 'Yesterday',
-  week: 'Last week',
-  rest: 'Selection and rest',
-  version: 'Two versions',
+const BASELINES: Record<Against, string> = {
+  before: 'the time before',
+  yesterday: 'yesterday',
+  week: 'last week',
+  rest: 'the rest',
+  version: 'another version',
 };
 const WHOLE_TIME = { selstart: undefined, selend: undefined };
 
@@ -34,22 +34,24 @@ export function SideChoice({
   const against = againstOf(view);
   const { q, since, start, end } = view;
   return (
-    <>
-      <nav class="views" aria-label="What to compare">
-        {Object.entries(TABS).map(([name, text]) => (
-          <a
-            href={linkTo({ p: 'changes', q, since, start, end, against: name })}
-            aria-current={against === name ? 'page' : undefined}
-          >
-            {text}
-          </a>
-        ))}
-      </nav>
+    <div class="side-choice">
       {isEarlierTime(against) && <Times view={view} range={range} />}
       {against === 'rest' && <Selection view={view} range={range} />}
       {against === 'version' && releases.failure !== undefined && <Problem failure={releases.failure} />}
       {against === 'version' && releases.value && <Versions view={view} releases={releases.value} />}
-    </>
+      <label class="against">
+        compared with{' '}
+        <select
+          value={against}
+          onChange={(event) => show({ p: 'changes', q, since, start, end, against: event.currentTarget.value })}
+        >
+          {Object.entries(BASELINES).map(([name, text]) => (
+            <option value={name}>{text}</option>
+          ))}
+        </select>
+      </label>
+      {isEarlierTime(against) && <span class="hint">Drag over the chart to choose another time.</span>}
+    </div>
   );
 }
 
@@ -58,12 +60,8 @@ function Times({ view, range }: { view: View; range: Range }) {
   const now = against === 'before' ? latestOf(range) : range;
   return (
     <p class="selection">
-      Compare <SelectedTime view={view} />
-      {!selectedRange(view) && `the last ${duration(1e9 * (now.end - now.start))} `}
-      {against === 'before'
-        ? 'with the time before.'
-        : `with the same time a ${against === 'week' ? 'week' : 'day'} before.`}
-      <span class="hint">Drag over the chart to choose another time.</span>
+      <SelectedTime view={view} />
+      {!selectedRange(view) && `The last ${duration(1e9 * (now.end - now.start))}`}
     </p>
   );
 }
@@ -104,7 +102,7 @@ function Selection({ view, range }: { view: View; range: Range }) {
       }}
     >
       <label>
-        Compare{' '}
+        <span class="unseen">Selection</span>
         <input
           key={filter}
           name="sel"
@@ -114,7 +112,7 @@ function Selection({ view, range }: { view: View; range: Range }) {
         />
       </label>
       <SelectedTime view={view} />
-      with the rest.
+
       <button type="button" class="quiet" onClick={() => change({ sel: undefined, ...WHOLE_TIME })}>
         Failed
       </button>
@@ -151,7 +149,6 @@ function Versions({ view, releases }: { view: View; releases: Release[] }) {
   );
   return (
     <p class="selection">
-      Compare
       <select
         aria-label="Service"
         value={service}
@@ -163,7 +160,7 @@ function Versions({ view, releases }: { view: View; releases: Release[] }) {
           <option value={one}>{visible(one)}</option>
         ))}
       </select>
-      {choice('version', 'Version')} with {choice('previous', 'Version of the baseline')}
+      {choice('version', 'Version')} against {choice('previous', 'Version of the baseline')}
     </p>
   );
 }

@@ -2,12 +2,13 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { changesOf, type SideFigures } from '../../api/changes';
 import { about, amount, count, duration } from '../../parts/format';
-import { Problem, Warnings } from '../../parts/Parts';
+import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { QueryBar } from '../../query/QueryBar';
 import { againstOf, sidesOf } from '../../query/sides';
 import { fitted, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
+import { useTicks } from '../../state/clock';
 import { rangeOf, type Range } from '../../state/range';
 import { useView, type View } from '../../state/url';
 import { CallTree } from './CallTree';
@@ -25,7 +26,7 @@ export function WhatChanged() {
   const { value: range } = useAnswer(
     async (signal) =>
       fits ? fitted(selecting(view.q ?? ''), rangeOf(view), signal).catch(() => rangeOf(view)) : rangeOf(view),
-    [fits && view.q, fits, view.since, view.start, view.end, view.tenant, again],
+    [fits && view.q, fits, view.since, view.start, view.end, view.tenant, again, useTicks()],
   );
   useEffect(() => {
     document.title = 'What changed – tempo';
@@ -33,7 +34,7 @@ export function WhatChanged() {
   return (
     <>
       <QueryBar view={view} action="Compare" onAgain={() => setAgain((n) => n + 1)} />
-      {range && <Comparison address={view} range={range} />}
+      {range ? <Comparison address={view} range={range} /> : <Loading text="Comparing …" />}
     </>
   );
 }
@@ -54,11 +55,7 @@ function Comparison({ address, range }: { address: View; range: Range }) {
     <>
       <SideChoice view={view} range={range} releases={releases} />
 
-      {!value && running && (
-        <p class="loading older" role="status">
-          Comparing …
-        </p>
-      )}
+      {!value && running && <Loading text="Comparing …" />}
       {failure !== undefined && <Problem failure={failure} />}
       <Warnings texts={value?.changes.warnings} />
       {value && (
@@ -82,7 +79,7 @@ function Comparison({ address, range }: { address: View; range: Range }) {
       {isComparable && (
         <div class={running ? 'comparison older' : 'comparison'}>
           <DifferingAttributes {...value} view={view} />
-          <CallTree key={JSON.stringify(value.sides)} changes={value.changes} />
+          <CallTree key={location.search} changes={value.changes} />
         </div>
       )}
     </>

@@ -4,13 +4,14 @@ import { errorGroupsOf, type ErrorGroup, type ErrorGroups } from '../../api/erro
 import { visible } from '../../api/values';
 import { simpleName, withPeer } from '../../parts/Failure';
 import { about, count, shortened, time } from '../../parts/format';
-import { Service, Warnings } from '../../parts/Parts';
+import { Loading, Service, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
+import { useTicks } from '../../state/clock';
 import { rangeOf, type Range } from '../../state/range';
 import { change, linkTo, useView, type View } from '../../state/url';
-import { WhoIsHit } from './WhoIsHit';
+import { ErrorDetails } from './ErrorDetails';
 
 /** The errors in the matching traces, in groups by where and how they began. */
 export function Errors() {
@@ -21,7 +22,7 @@ export function Errors() {
       const [query, range] = [stagesOf(view.q ?? '').spans, rangeOf(view)];
       return { query, range, ...(await errorGroupsOf(query, range, signal)) };
     },
-    [view.q, view.since, view.start, view.end, view.tenant, again],
+    [view.q, view.since, view.start, view.end, view.tenant, again, useTicks()],
   );
   useEffect(() => {
     document.title = 'Errors – tempo';
@@ -30,11 +31,7 @@ export function Errors() {
   return (
     <>
       <QueryBar view={view} action="Show" failure={failure} onAgain={() => setAgain((n) => n + 1)} />
-      {!value && running && (
-        <p class="loading older" role="status">
-          Reading the errors …
-        </p>
-      )}
+      {!value && running && <Loading text="Reading the errors …" />}
       <Warnings texts={value?.warnings} />
       {value && value.groups.length > 0 && (
         <>
@@ -98,29 +95,25 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
               {group.trend}
             </span>
           )}
-          <a href={linkTo(spans)} title={visible(group.exceptionType) || 'Show their traces'}>
+          <button
+            type="button"
+            aria-expanded={isOpen}
+            onClick={() => change({ group: isOpen ? undefined : group.id }, true)}
+          >
             {group.exceptionType && <strong>{`${visible(simpleName(group.exceptionType))} `}</strong>}
             {visible(shortened(group.message, 240)) || (group.exceptionType ? '' : 'No message')}
-          </a>
+          </button>
         </h2>
         <p>
           {(group.service || group.operation) && <Service name={group.service || 'unnamed'} />}{' '}
           {visible(withPeer(group.operation, group.peer, group.message))}
           {group.waitingFor && `, while waiting for ${visible(group.waitingFor)}`}
-          <button
-            type="button"
-            class="quiet"
-            aria-expanded={isOpen}
-            onClick={() => change({ group: isOpen ? undefined : group.id }, true)}
-          >
-            Who is hit
-          </button>
         </p>
       </div>
       <a
         class="total"
         href={linkTo(spans)}
-        title="Requests with this error, by what it did to them. A request can have several errors."
+        title="Show the traces. Requests with this error, by what it did to them. A request can have several errors."
       >
         {group.failed > 0 && (
           <b class="wrongs">{`${about(group.estimated, group.failed.toLocaleString('en'))} failed`}</b>
@@ -136,16 +129,8 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
         <dd>{time(group.firstUnixMs)}</dd>
         <dt>Last</dt>
         <dd>{time(group.lastUnixMs)}</dd>
-        <dt>Examples</dt>
-        <dd class="examples">
-          {group.examples.map(({ traceID, spanID, startUnixMs }) => (
-            <a href={linkTo({ ...spans, p: 'trace', id: traceID, span: spanID })} title={`Trace ${traceID}`}>
-              {time(startUnixMs).slice(-8)}
-            </a>
-          ))}
-        </dd>
       </dl>
-      {isOpen && <WhoIsHit group={group} query={query} range={range} view={view} />}
+      {isOpen && <ErrorDetails id={group.id} known={group} query={query} range={range} view={view} />}
     </li>
   );
 }

@@ -1,50 +1,25 @@
-import { impactOf, type ErrorGroup } from '../../api/errors';
+import type { Impact } from '../../api/errors';
 import { visible } from '../../api/values';
 import { count } from '../../parts/format';
-import { Problem, Warnings } from '../../parts/Parts';
+import { Warnings } from '../../parts/Parts';
 import { ShareCard, withoutScope } from '../../parts/ShareCard';
 import { queryOf } from '../../query/conditions';
-import { useAnswer } from '../../state/answer';
-import type { Range } from '../../state/range';
 import { linkTo, type View } from '../../state/url';
 
 /** The operations, tenants, users, pods and versions of the requests with the errors of a group. */
-export function WhoIsHit({
-  group,
-  query,
-  range,
-  view: { since, start, end },
-}: {
-  group: ErrorGroup;
-  query: string;
-  range: Range;
-  view: View;
-}) {
-  const { value, failure } = useAnswer((signal) => impactOf(group.id, query, range, signal), [group]);
-  if (!value) {
-    return (
-      <div class="impact">
-        {failure === undefined ? (
-          <p class="hint older" role="status">
-            Reading the requests …
-          </p>
-        ) : (
-          <Problem failure={failure} />
-        )}
-      </div>
-    );
-  }
-  const alike = value.fields.filter(({ distinct, values }) => distinct === 1 && values[0]?.othersShare === 1);
+export function WhoIsHit({ impact, view: { since, start, end } }: { impact: Impact; view: View }) {
+  const { group } = impact;
+  const alike = impact.fields.filter(({ distinct, values }) => distinct === 1 && values[0]?.othersShare === 1);
   const shareOf = (text: string, requests: number) => ({ text, selected: requests / group.requests });
   return (
     <div class="impact">
-      <Warnings texts={value.warnings} />
-      <p class="verdict">{visible(value.text)}</p>
+      <Warnings texts={impact.warnings} />
+      <p class="verdict">{visible(impact.text)}</p>
       <p class="keys">
         <i class="selected" /> requests with this error <i class="others" /> others of the same operations
       </p>
       <div class="differences">
-        {value.fields
+        {impact.fields
           .filter((field) => !alike.includes(field))
           .map(({ key, service, distinct, distinctive, values }) => (
             <ShareCard

@@ -2,12 +2,14 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import { labelOf, spansIn, unitOf, type Series } from '../../api/metrics';
 import { SERVICE, type Release } from '../../api/releases';
+import { requestsOf } from '../../api/requests';
 import { useMeasurable } from '../../api/server';
 import { seriesOf } from '../../api/traffic';
 import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
-import { OnlyTheLast, Problem } from '../../parts/Parts';
+import { Loading, OnlyTheLast, Problem } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
+import { RequestTotals } from '../../parts/RequestTotals';
 import { FAILED, FULL_SERVICE, narrowed, testsSingleSpans } from '../../query/conditions';
 import { QueryBar } from '../../query/QueryBar';
 import { alsoWith, fittedSeries, leavesSpansOpen, REQUESTS, selecting } from '../../query/spanFilters';
@@ -33,7 +35,7 @@ export function Explore() {
       <QueryBar view={view} action="Explore" onAgain={() => setAgain((n) => n + 1)} />
 
       <OnlyTheLast length={only} />
-      {range && <Measures view={view} range={range} />}
+      {range ? <Measures view={view} range={range} /> : <Loading text="Counting …" />}
     </>
   );
 }
@@ -54,6 +56,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
     },
     [spans, range, view.tenant],
   );
+  const totals = useAnswer((signal) => requestsOf(selecting(query), range, signal), [query, range]);
   const { value: releases } = useReleases(value?.range);
   const by = view.by ?? (query.includes(SERVICE) || query.includes(FULL_SERVICE) ? 'name' : SERVICE);
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
@@ -65,7 +68,8 @@ function Measures({ view, range }: { view: View; range: Range }) {
     () => [...(grouped.value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a)),
     [grouped.value, order],
   );
-  const noun = of === 'requests' ? 'Requests' : 'Spans';
+  const noun = of === 'requests' ? 'Served' : 'Spans';
+  const title = of === 'requests' ? 'Served by all services' : 'Spans';
   // Once the user has chosen a field, the charts have a line for each of the first rows.
   const lines = (measure: keyof Step) =>
     groups
@@ -74,12 +78,26 @@ function Measures({ view, range }: { view: View; range: Range }) {
       .map((group) => seriesFor(group, grouped.value!.by, measure));
   return (
     <>
+      <div class="summary">
+        <p role="status">
+          {totals.value && (
+            <RequestTotals
+              totals={totals.value}
+              view={{ q: view.q, since: view.since, start: view.start, end: view.end }}
+            />
+          )}
+        </p>
+        {totals.failure !== undefined && failure === undefined && (
+          <Problem failure={totals.failure} part="Not counted" />
+        )}
+      </div>
+      {!value && running && <Loading text="Counting …" />}
       {failure !== undefined && <Problem failure={failure} />}
       {value && (
         <div class={running ? 'charts older' : 'charts'}>
           {view.by ? (
             <>
-              <Chart title={noun} series={lines('rate')} range={value.range} unit="per second" releases={releases} />
+              <Chart title={title} series={lines('rate')} range={value.range} unit="per second" releases={releases} />
               <Chart
                 title="Errors"
                 series={lines('failing')}
@@ -98,7 +116,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
           ) : (
             <>
               <Chart
-                title={noun}
+                title={title}
                 series={value.series}
                 range={value.range}
                 unit="per second"

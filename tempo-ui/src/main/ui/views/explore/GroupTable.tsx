@@ -48,7 +48,7 @@ export function GroupChoices({ view, by, of, range }: { view: View; by: string; 
       <label>
         <span>Count</span>{' '}
         <select value={of} onChange={(event) => change({ of: event.currentTarget.value })}>
-          <option value="requests">requests</option>
+          <option value="requests">served requests</option>
           <option value="spans">all spans</option>
         </select>
       </label>
@@ -196,7 +196,7 @@ function Row({ view, by, spans, range, groups, group, most }: Props & { group: G
   );
 }
 
-/** A line for p95, and a bar for the share of errors in each step. */
+/** A line for p95, and below it a bar for the share of errors in each step. */
 function History({ group, range }: { group: Group; range: Range }) {
   const step = stepOf(range);
   const points = [...group.steps]
@@ -209,10 +209,10 @@ function History({ group, range }: { group: Group; range: Range }) {
       {points
         .filter(({ failing }) => failing > 0)
         .map(({ at, rate, failing }) => (
-          <rect x={at - step} width={0.8 * step} y={95 - (95 * failing) / rate} height={100} />
+          <rect x={at - step} width={0.8 * step} y={92 - (30 * failing) / rate} height={100} />
         ))}
       <polyline
-        points={points.map(({ at, p95 }) => `${at - step / 2},${(100 - (94 * p95) / highest).toFixed(1)}`).join(' ')}
+        points={points.map(({ at, p95 }) => `${at - step / 2},${(56 - (52 * p95) / highest).toFixed(1)}`).join(' ')}
       />
     </svg>
   );

@@ -4,7 +4,9 @@ import { ApiError, askJson } from '../../api/client';
 import type { FoundTrace, SearchAnswer } from '../../api/search';
 import { count } from '../../parts/format';
 import { QueryBar } from '../../query/QueryBar';
+import { pause } from '../../state/clock';
 import { useView } from '../../state/url';
+import { LiveSwitch } from '../search/LiveSwitch';
 import { Results, hasFailed, newestFirst } from '../search/Results';
 import { withKnown } from '../search/useSearch';
 
@@ -45,8 +47,8 @@ export function Live() {
     document.title = 'Live – tempo';
     const control = new AbortController();
     let cursor = '0';
-    let timer: number | undefined;
-    const look = async () => {
+
+    const look = async (): Promise<void> => {
       try {
         const limit = cursor === '0' ? FIRST : AT_ONCE;
         const answer = await askJson<SearchAnswer & { cursor: string }>(
@@ -67,13 +69,12 @@ export function Live() {
           return; // a retry would not help
         }
       }
-      timer = setTimeout(() => void look(), EVERY_MILLIS);
+      void pause(EVERY_MILLIS).then(look);
     };
     setArrived(NOTHING);
     void look();
     return () => {
       control.abort();
-      clearTimeout(timer);
     };
   }, [query, view.tenant, again]);
   const goOn = () => {
@@ -83,7 +84,9 @@ export function Live() {
   const most = Math.max(4, ...beats.map(({ arrived }) => arrived));
   return (
     <>
-      <QueryBar view={view} action="Watch" failure={failure} onAgain={() => setAgain((n) => n + 1)} timeless />
+      <QueryBar view={view} action="Watch" failure={failure} onAgain={() => setAgain((n) => n + 1)} timeless>
+        <LiveSwitch view={view} />
+      </QueryBar>
       <div class="summary">
         <span class={paused || failure !== undefined ? 'pulse off' : 'pulse'} aria-hidden="true" />
         <p role="status">

@@ -42,6 +42,7 @@ export function MapPicture({ nodes, drawing, view }: Props) {
       ),
     [drawing],
   );
+  const worst = edges.at(-1)?.failed ? drawing.lines.get(edges.at(-1)!) : undefined;
   const most = Math.max(1, ...edges.map(({ calls }) => calls));
   const near = new Set(
     edges.filter(
@@ -61,7 +62,12 @@ export function MapPicture({ nodes, drawing, view }: Props) {
           ? visible(figuresOf(pointed, nodes))
           : 'Red marks failed calls, with their share. Point at an arrow for its figures; click a box to see only its neighbours.'}
       </p>
-      <Viewport label="Map of the calls, which the table below lists" width={drawing.width} height={drawing.height}>
+      <Viewport
+        label="Map of the calls, which the table below lists"
+        width={drawing.width}
+        height={drawing.height}
+        centre={worst?.[Math.floor(worst.length / 2)]}
+      >
         <defs>
           {['', 'bad'].map((name) => (
             <marker
@@ -115,7 +121,7 @@ export function MapPicture({ nodes, drawing, view }: Props) {
             >
               <g
                 class={`place ${node.kind} ${lookOf(node.failed, node.requests)}`}
-                style={hue(node.name)}
+                style={node.kind === 'service' ? hue(node.name) : undefined}
                 transform={`translate(${x} ${y})`}
               >
                 <rect class="box" {...NODE} rx={node.kind === 'service' ? 6 : 13} />

@@ -5,7 +5,7 @@ import { useMeasurable } from '../../api/server';
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
 import { about, amount, count, failedText } from '../../parts/format';
-import { OnlyTheLast, Problem, Warnings } from '../../parts/Parts';
+import { Loading, OnlyTheLast, Problem, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
@@ -34,6 +34,7 @@ export function ServiceMap() {
       <QueryBar view={view} action="Show" onAgain={() => setAgain((n) => n + 1)} />
       <OnlyTheLast length={only} />
       {failure !== undefined && <Problem failure={failure} />}
+      {!value && failure === undefined && <Loading text="Counting the calls …" />}
       <Warnings texts={value?.warnings} />
       {value && value.nodes.length > 0 && (
         <div class={running ? 'older' : ''}>
@@ -130,7 +131,11 @@ function Connections({ graph, view }: { graph: Graph; view: View }) {
 function Name({ node, edges, view }: { node: MapNode; edges: Edge[]; view: View }) {
   return (
     <td>
-      <a class={node.kind === 'service' ? 'service' : ''} style={hue(node.name)} href={exploreLink(node, edges, view)}>
+      <a
+        class={node.kind === 'service' ? 'service' : ''}
+        style={node.kind === 'service' ? hue(node.name) : undefined}
+        href={exploreLink(node, edges, view)}
+      >
         {visible(node.name) || 'unnamed'}
       </a>
     </td>

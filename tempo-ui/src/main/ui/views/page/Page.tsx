@@ -1,13 +1,13 @@
 import { useEffect, useRef } from 'preact/hooks';
 
-import { interpret } from '../../api/text';
 import { later } from '../../parts/later';
-import { rangeOf } from '../../state/range';
+
 import { currentSettings, prefer, useSettings, type Settings } from '../../state/settings';
-import { linkTo, show, useView } from '../../state/url';
+import { linkTo, useView } from '../../state/url';
 import { Search } from '../search/Search';
 import { Account } from './Account';
-import { TimeMenu } from './TimeMenu';
+import { HeaderMenu } from './HeaderMenu';
+import { useTraceQl } from './plainQuery';
 
 const TraceView = later(() => import('../trace/TraceView').then((view) => view.TraceView));
 const VIEWS: Record<string, ReturnType<typeof later>> = {
@@ -55,19 +55,9 @@ export function Page() {
   // Saved links may name the comparison as a tab of Explore.
   const wanted = view.p === 'explore' && view.tab === 'explain' ? 'changes' : view.p;
   const page = wanted && (wanted === 'trace' || VIEWS[wanted]) ? wanted : 'search';
+  const tab = page === 'live' ? 'search' : page;
   const Shown = VIEWS[page] ?? Search;
-  const open = async (event: SubmitEvent) => {
-    event.preventDefault();
-    const field = (event.currentTarget as HTMLFormElement).elements.namedItem('id') as HTMLInputElement;
-    const typed = field.value.trim();
-    const digits = /^[0-9a-f]{1,32}$/i.test(typed) ? typed : undefined;
-    const id = digits ?? (await interpret(typed, rangeOf(view)).catch(() => undefined))?.traceID;
-    field.setCustomValidity(id ? '' : 'A trace id has up to 32 digits from 0 to 9 and a to f.');
-    if (field.reportValidity() && id) {
-      field.value = '';
-      show({ p: 'trace', id });
-    }
-  };
+  const isTraceQl = useTraceQl(view);
   return (
     <>
       <header class="top">
@@ -86,24 +76,15 @@ export function Page() {
             <a
               key={name}
               href={linkTo({ ...search, p: name === 'search' ? undefined : name })}
-              aria-current={page === name ? 'page' : undefined}
+              aria-current={tab === name ? 'page' : undefined}
             >
               {text}
             </a>
           ))}
         </nav>
-        <form class="open" onSubmit={open}>
-          <input
-            name="id"
-            aria-label="Open a trace by its id"
-            placeholder="Trace id"
-            spellcheck={false}
-            autocomplete="off"
-            onInput={(event) => event.currentTarget.setCustomValidity('')}
-          />
-        </form>
+
         <Account />
-        <TimeMenu />
+        <HeaderMenu />
         <button
           type="button"
           class="quiet icon"
@@ -125,10 +106,8 @@ export function Page() {
       </header>
       <main class={page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
-        {['search', 'errors', 'changes', 'explore', 'map', 'live'].includes(page) && (
-          <h1 class="unseen">{LINKS.find(([name]) => name === page)?.[1]}</h1>
-        )}
-        {page === 'trace' ? <TraceView key={view.id} /> : <Shown />}
+        {LINKS.map(([name, text]) => name === tab && <h1 class="unseen">{text}</h1>)}
+        {page === 'trace' ? <TraceView key={view.id} /> : isTraceQl && <Shown />}
       </main>
       <dialog ref={help} aria-labelledby="help-title">
         <h2 id="help-title">Help</h2>
@@ -167,7 +146,7 @@ export function Page() {
 
 /** Moves the focus to the first result or to the spans; false if the view has neither. */
 function focusContent(): boolean {
-  const first = document.querySelector<HTMLElement>('.found a, .error-groups a, .findings a, .waterfall');
+  const first = document.querySelector<HTMLElement>('.found a, .error-groups button, .findings a, .waterfall');
   first?.focus();
   return first !== null;
 }
@@ -178,8 +157,6 @@ const LINKS = [
   ['changes', 'Changes'],
   ['explore', 'Explore'],
   ['map', 'Map'],
-  ['live', 'Live'],
-  ['status', 'Status'],
 ] as const;
 
 const KEYS = [

@@ -7,6 +7,7 @@ import { visible } from '../../api/values';
 import { time } from '../../parts/format';
 import { Copy } from '../../parts/Parts';
 import { stagesOf, written } from '../../query/stages';
+import { pause } from '../../state/clock';
 import type { Range } from '../../state/range';
 import { currentView, linkTo, type View } from '../../state/url';
 import { startMillis } from './Results';
@@ -34,8 +35,8 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
   useEffect(() => {
     const control = new AbortController();
     const { signal } = control;
-    let again: number | undefined;
-    const look = async () => {
+
+    const look = async (): Promise<void> => {
       const now = Math.ceil(Date.now() / 1000);
       if (query && (await newestOf('{}', range, signal))) {
         setReason({ kind: 'none match' });
@@ -50,7 +51,8 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
       const newest = await newestOf('{}', { start: now - REACHES_BACK + 60, end: now }, signal);
       if (newest === undefined) {
         setReason({ kind: 'no spans', port: (await serverSettings()).otlpHttpPort ?? OTLP_HTTP_PORT });
-        again = setTimeout(() => void look().catch(() => {}), LOOK_AGAIN_MILLIS);
+        await pause(LOOK_AGAIN_MILLIS);
+        await look();
       } else if (newest / 1000 >= range.start && !view.end) {
         onSpans();
       } else {
@@ -60,7 +62,6 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
     look().catch(() => {});
     return () => {
       control.abort();
-      clearTimeout(again);
     };
   }, [query, range.start, range.end]);
   if (!reason) {
@@ -142,6 +143,7 @@ function FirstSpan({ port }: { port: number }) {
   const tenant = currentView().tenant?.replace(/[^\w.-].*/s, '');
   const [one] = useState(() => oneSpan(endpoint, tenant));
   const variables = [
+    'SERVICE_NAME=my-service',
     `EXPORTER_OTLP_ENDPOINT=${endpoint}`,
     'EXPORTER_OTLP_PROTOCOL=http/protobuf',
     ...(tenant ? [`EXPORTER_OTLP_HEADERS=X-Scope-OrgID=${tenant}`] : []),

@@ -5,6 +5,7 @@ import { Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { measures } from '../../query/stages';
 import { useAnswer, type Answer } from '../../state/answer';
+import { byClock } from '../../state/clock';
 import type { Range } from '../../state/range';
 import { change, type View } from '../../state/url';
 import { densityOf, nounOf, type Density } from './density';
@@ -29,7 +30,7 @@ export function useDensity(view: View, range: Range, more: boolean): Answer<Dens
     [request],
   );
   // The first render of a new search still has the answer of the previous one.
-  const isOutdated = answer.value !== undefined && answer.value.request !== request;
+  const isOutdated = answer.value !== undefined && answer.value.request !== request && !byClock();
   const value = answer.value?.density;
   return isOutdated ? { value, running: true } : { ...answer, value };
 }

@@ -204,42 +204,53 @@ function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
     .filter(({ operator }) => operator === '=')
     .map(({ field }) => keyOf(field));
   const known = ['name', 'service.name', 'status', 'nestedSetParent', ...columns, ...equal];
-  return (trace.spanSets ?? []).map(({ spans = [], matched = 0, attributes = [] }) => (
-    <ul class="matches">
-      {attributes.length > 0 && (
-        <li class="rest">
-          {attributes
-            .map(({ key, value }) => visible(`${key.replace(/^by\((.*)\)$/, '$1')} = ${textOf(value)}`))
-            .join(', ')}
-        </li>
-      )}
-      {(columns.length > 0 ? spans : spans.slice(0, 1)).map((span, i, shown) => (
-        <li key={span.spanID}>
-          <a
-            href={traceLink(trace, view, span.spanID)}
-            class={textAt(span.attributes, 'status') === 'error' ? 'wrong' : undefined}
-          >
-            <span class="what">
-              <Service name={textAt(span.attributes, 'service.name') || 'unnamed'} />
-              <span>{visible(span.name ?? span.spanID)}</span>
-              <span class="took">{duration(Number(span.durationNanos ?? 0))}</span>
-              {i === shown.length - 1 && matched > shown.length && (
-                <span class="took more">{`and ${(matched - shown.length).toLocaleString('en')} more`}</span>
-              )}
-              {(span.attributes ?? [])
-                .filter(({ key }) => !known.includes(key))
-                .map(({ key, value }) => (
-                  <code>{visible(`${key}=${shortened(textOf(value).replace(/\s+/g, ' '), 80)}`)}</code>
-                ))}
-            </span>
-            {columns.map((column) => (
-              <span class="value" data-name={column}>
-                {visible(textAt(span.attributes, column) ?? '')}
+  // A single span without values says nothing new if the lines above show it: as the trace, or as its cause.
+  const repeats = ({ spans: [span] = [], matched = 0, attributes = [] }: NonNullable<FoundTrace['spanSets']>[number]) =>
+    columns.length === 0 &&
+    matched === 1 &&
+    attributes.length === 0 &&
+    span !== undefined &&
+    (span.attributes ?? []).every(({ key }) => known.includes(key)) &&
+    (span.spanID === trace.cause?.spanID ||
+      (span.name === trace.rootTraceName && textAt(span.attributes, 'service.name') === trace.rootServiceName));
+  return (trace.spanSets ?? [])
+    .filter((one) => !repeats(one))
+    .map(({ spans = [], matched = 0, attributes = [] }) => (
+      <ul class="matches">
+        {attributes.length > 0 && (
+          <li class="rest">
+            {attributes
+              .map(({ key, value }) => visible(`${key.replace(/^by\((.*)\)$/, '$1')} = ${textOf(value)}`))
+              .join(', ')}
+          </li>
+        )}
+        {(columns.length > 0 ? spans : spans.slice(0, 1)).map((span, i, shown) => (
+          <li key={span.spanID}>
+            <a
+              href={traceLink(trace, view, span.spanID)}
+              class={textAt(span.attributes, 'status') === 'error' ? 'wrong' : undefined}
+            >
+              <span class="what">
+                <Service name={textAt(span.attributes, 'service.name') || 'unnamed'} />
+                <span>{visible(span.name ?? span.spanID)}</span>
+                <span class="took">{duration(Number(span.durationNanos ?? 0))}</span>
+                {i === shown.length - 1 && matched > shown.length && (
+                  <span class="took more">{`and ${(matched - shown.length).toLocaleString('en')} more`}</span>
+                )}
+                {(span.attributes ?? [])
+                  .filter(({ key }) => !known.includes(key))
+                  .map(({ key, value }) => (
+                    <code>{visible(`${key}=${shortened(textOf(value).replace(/\s+/g, ' '), 80)}`)}</code>
+                  ))}
               </span>
-            ))}
-          </a>
-        </li>
-      ))}
-    </ul>
-  ));
+              {columns.map((column) => (
+                <span class="value" data-name={column}>
+                  {visible(textAt(span.attributes, column) ?? '')}
+                </span>
+              ))}
+            </a>
+          </li>
+        ))}
+      </ul>
+    ));
 }

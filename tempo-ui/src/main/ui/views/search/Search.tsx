@@ -1,13 +1,17 @@
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
+import { count } from '../../parts/format';
 import { Copy } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { calculates, measures } from '../../query/stages';
-import type { Range } from '../../state/range';
+import { useTicks } from '../../state/clock';
+import { rangeOf, type Range } from '../../state/range';
 import { change, linkTo, useView, type View } from '../../state/url';
 import { later } from '../../parts/later';
 import { AddColumn } from './Columns';
 import { leaveResults, takeResults } from './lastResults';
+import { LiveSwitch } from './LiveSwitch';
+import { MANY_NEW, useNewTraces } from './newTraces';
 import { Overview, useDensity } from './Overview';
 import { Results, newestFirst } from './Results';
 import { Summary } from './Summary';
@@ -28,6 +32,21 @@ export function Search() {
   const { state, showMore } = useSearch(view, limit, runs, restored?.state);
   const { answer, range, settled, running, cancelled, failure } = state;
   const answered = { ...view, q: state.query };
+  // The charts and totals follow the clock. The list stays as it is, and offers the new traces.
+  const ticks = useTicks();
+  const ticksOfSearch = useMemo(() => ticks, [range]);
+  const present = useMemo(() => (ticks === ticksOfSearch ? range : rangeOf(view)), [range, ticks]);
+  const fresh = useNewTraces(state, view);
+  const again = () => setRuns((n) => n + 1);
+  const showFresh = () => {
+    document.querySelector('main')!.scrollTop = 0;
+    again();
+  };
+  useEffect(() => {
+    if (fresh > 0 && !answer.traces?.length) {
+      again();
+    }
+  }, [fresh]);
   useLayoutEffect(() => {
     if (restored) {
       document.querySelector('main')!.scrollTop = restored.scrollTop;
@@ -52,17 +71,19 @@ export function Search() {
     settled !== undefined ||
     answer.nextPage !== undefined ||
     ((running || Boolean(cancelled)) && traces.length >= limit);
-  const density = useDensity(answered, range, more && traces.length > 0);
+  const density = useDensity(answered, present, more && traces.length > 0);
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
   const nothing = traces.length === 0 && !running && !cancelled && failure === undefined && !calculates(query);
   const status = cancelled && <span>The search was cancelled before it had looked everywhere.</span>;
   return (
     <>
-      <QueryBar view={view} action="Search" failure={failure} onAgain={() => setRuns((n) => n + 1)} />
+      <QueryBar view={view} action="Search" failure={failure} onAgain={again}>
+        <LiveSwitch view={view} />
+      </QueryBar>
       <div class={running ? 'progress running' : 'progress'} aria-hidden="true">
         <i style={{ width: `${totalJobs > 0 ? Math.max(4, (100 * completedJobs) / totalJobs) : 30}%` }} />
       </div>
-      {measures(query) && <QueryChart query={query} range={range} />}
+      {measures(query) && <QueryChart query={query} range={present} />}
       {traces.length === 0 && cancelled && <div class="summary">{status}</div>}
       {traces.length > 0 && (
         <>
@@ -71,13 +92,18 @@ export function Search() {
             traces={traces}
             more={more}
             density={density}
-            range={range}
+            range={present}
             view={answered}
           />
           <div class="summary">
-            <Summary traces={traces} more={more} density={density} range={range} view={answered} />
+            <Summary traces={traces} more={more} density={density} range={present} view={answered} />
             {status}
-            {settled && (
+            {fresh > 0 && (
+              <button type="button" class="fresh" onClick={showFresh}>
+                {fresh < MANY_NEW ? count(fresh, 'new trace') : `${MANY_NEW}+ new traces`}
+              </button>
+            )}
+            {settled && fresh === 0 && (
               <a
                 class="quiet"
                 href={linkTo({ ...view, arriving: 'true' })}
@@ -116,7 +142,7 @@ export function Search() {
           )}
         </>
       )}
-      {nothing && <NoResults view={view} range={range} onSpans={() => setRuns((n) => n + 1)} />}
+      {nothing && <NoResults view={view} range={range} onSpans={again} />}
     </>
   );
 }

@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { search, tracesOf, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
 import { calculates, stagesOf, written } from '../../query/stages';
+import { pause } from '../../state/clock';
 import { ARRIVING_SECONDS, rangeOf, type Range } from '../../state/range';
 import { rememberQuery } from '../../state/recent';
 import { useRetries } from '../../state/retry';
@@ -204,7 +205,7 @@ async function complete(
     end: request.range.end,
   };
   for (const millis of young.length > 0 ? pauses : []) {
-    await new Promise((resolve) => setTimeout(resolve, millis));
+    await pause(millis);
     const latest = new Map(
       (await tracesOf({ ...request, range, limit: 2 * request.limit }, signal)).map((trace) => [trace.traceID, trace]),
     );

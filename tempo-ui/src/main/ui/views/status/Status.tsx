@@ -6,6 +6,7 @@ import { count } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { change, useView } from '../../state/url';
+import { pause } from '../../state/clock';
 import { Arrivals, Disks, type Ingest } from './Arrivals';
 
 type Part = [name: string, state: string, reason: string];
@@ -106,16 +107,15 @@ export function Status() {
   useEffect(() => {
     document.title = 'Status – tempo';
     let ended = false;
-    let timer: number | undefined;
-    const look = () =>
+
+    const look = (): Promise<unknown> =>
       report()
         .then((found) => !ended && (setState(found), setFailure(undefined)))
         .catch((reason: unknown) => !ended && setFailure(reason))
-        .finally(() => !ended && (timer = setTimeout(() => void look(), AGAIN_MILLIS)));
+        .finally(() => void pause(AGAIN_MILLIS).then(() => ended || void look()));
     void look();
     return () => {
       ended = true;
-      clearTimeout(timer);
     };
   }, []);
 

@@ -5,6 +5,7 @@ import { textOf, visible } from '../../api/values';
 import { count, duration, spanDuration, spanTime } from '../../parts/format';
 import { LongText } from '../../parts/LongText';
 import { Copy, Problem, Service } from '../../parts/Parts';
+import { StackTrace } from '../../parts/StackTrace';
 import { useAnswer } from '../../state/answer';
 import { change } from '../../state/url';
 import { ABSENT, endOf, ERROR, idOf, KINDS, nameOf, serviceOf, type Trace } from '../../trace/model';
@@ -40,6 +41,7 @@ export function DetailsOfSpan({ open, place, onClose }: { open: OpenTrace; place
         {trace.status[place] === ERROR && <span class="badge">error</span>}
         <time>{spanTime(trace.start + BigInt(Math.round(trace.from[place]!)))}</time>
       </p>
+      {details && <Exceptions details={details} />}
       <Times trace={trace} place={place} />
       {failure !== undefined && <Problem failure={failure} />}
       {details && <SpanLinks trace={trace} place={place} details={details} />}
@@ -110,9 +112,12 @@ export function outside(trace: Trace, place: number): string[] {
   ].filter(Boolean);
 }
 
-function Values({ details, children }: { details: Details; children: ComponentChildren }) {
-  const [filter, setFilter] = useState('');
-  const { message, attributes, resource, events } = details;
+function isException({ name }: SpanEvent): boolean {
+  return name === 'exception';
+}
+
+/** What went wrong in a span comes before all else. */
+function Exceptions({ details: { message, events } }: { details: Details }) {
   return (
     <>
       {message && (
@@ -120,6 +125,19 @@ function Values({ details, children }: { details: Details; children: ComponentCh
           <LongText text={message} />
         </p>
       )}
+      {events.filter(isException).map((event) => (
+        <Event event={event} shownMessage={message} />
+      ))}
+    </>
+  );
+}
+
+function Values({ details, children }: { details: Details; children: ComponentChildren }) {
+  const [filter, setFilter] = useState('');
+  const { attributes, resource } = details;
+  const events = details.events.filter((event) => !isException(event));
+  return (
+    <>
       <Conversation details={details} />
 
       {children}
@@ -140,7 +158,7 @@ function Values({ details, children }: { details: Details; children: ComponentCh
         <section>
           <h3>{count(events.length, 'event')}</h3>
           {events.map((event) => (
-            <Event event={event} shownMessage={message} />
+            <Event event={event} />
           ))}
         </section>
       )}
@@ -152,7 +170,7 @@ function Values({ details, children }: { details: Details; children: ComponentCh
   );
 }
 
-function Event({ event, shownMessage }: { event: SpanEvent; shownMessage: string | undefined }) {
+function Event({ event, shownMessage }: { event: SpanEvent; shownMessage?: string }) {
   const stack = event.attributes.find(({ key }) => key === 'exception.stacktrace');
   const others = event.attributes.filter(
     (attribute) =>
@@ -163,24 +181,8 @@ function Event({ event, shownMessage }: { event: SpanEvent; shownMessage: string
       <p>
         <b>{visible(event.name)}</b> <span class="took">{`+${duration(Math.max(0, event.after))}`}</span>
       </p>
+      {stack && <StackTrace text={textOf(stack.value)} />}
       {others.length > 0 && <Fields attributes={others} scope="event" />}
-      {stack && (
-        <pre class="stack">
-          <LongText text={textOf(stack.value)} draw={stackTrace} />
-        </pre>
-      )}
     </div>
   );
-}
-
-/** Long frames wrap between the parts of a name and before the file, never within `File.java:35`. */
-function stackTrace(text: string) {
-  return visible(text)
-    .split(/(?=\()|(?<=\.)(?![\w$]+:\d)/)
-    .map((part) => (
-      <>
-        {part}
-        <wbr />
-      </>
-    ));
 }

@@ -82,7 +82,7 @@ final class ErrorsCommand extends SelectionCommand {
         table.print(terminal, out);
         out.printf(
                 "%n%s%s failed, %d refused, %d had only handled errors, %d undecided, %d"
-                    + " cancelled%n",
+                        + " cancelled%n",
                 answer.path("estimated").asBoolean() ? "about " : "",
                 Quantity.count(answer.path("failedRequests").asLong(), "request"),
                 answer.path("refusedRequests").asLong(),

@@ -14,7 +14,7 @@ class AccessibilityTest {
     @ParameterizedTest
     @CsvSource({
         "?" + ERRORS + ", .found",
-        "?p=errors, .examples a",
+        "?p=errors, .error-groups h2",
         "?p=explore, .groups tbody",
         "?p=changes&against=rest, .call-tree",
         "?p=map, .calls",

@@ -17,10 +17,10 @@ class ExploreTest {
     void aServiceLeadsToItsOperationsAndThoseToTheirErrors(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/"));
         browser.click("nav a", "Explore");
-        browser.see(".chart", "Requests");
+        browser.see(".summary b", "3 failed of");
         browser.see(".chart .legend", "p99");
         browser.click(".groups a", "web");
-        browser.see(".builder input", "");
+        browser.see("#query", "web");
         browser.see(".groups thead", "Operation");
         browser.see(".groups th", "POST /checkout");
         browser.click(".groups .wrongs", "%");
@@ -34,9 +34,10 @@ class ExploreTest {
             Browser browser, RunningTempo tempo) {
         // The address that the comparison had as a tab of Explore.
         browser.open(tempo.address("/ui/?p=explore&tab=explain&q=%7B%20status%20=%20error%20%7D"));
-        browser.see(".views [aria-current]", "Selection and rest");
-        browser.see(".sides", "Current 3 traces · 100% failed");
-        browser.see(".sides .keys:last-child", "· 0% failed");
+        browser.see(".against option:checked", "the rest");
+        browser.see(".sides", "Current 100% failed of 3 requests");
+        browser.see(".sides .keys:last-child", "Baseline 0% failed");
+        browser.see(".findings q", "the bank did not answer");
         browser.see(".call-tree", "POST /v2/charges");
     }
 

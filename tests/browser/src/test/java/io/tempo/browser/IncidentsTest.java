@@ -75,7 +75,8 @@ class IncidentsTest {
         browser.click("nav a", "Errors");
         browser.see(".error-groups > li:first-child", "The bank did not answer");
         browser.see(".error-groups > li:nth-child(2)", "order_lines_qty_positive");
-        browser.click(".error-groups > li:nth-child(2) button", "Who is hit");
+        browser.click(".error-groups > li:nth-child(2) h2 button", "");
+        browser.see(".error-details .stack", "order_lines_qty_positive");
         browser.see(".impact .verdict", "all POST /checkout");
         browser.see(".impact .verdict", "globex 100%");
 
@@ -92,7 +93,8 @@ class IncidentsTest {
     void handledErrorsDoNotLookLikeFailures(Browser browser) {
         browser.open(lastHour);
         browser.click("nav a", "Errors");
-        browser.click(".error-groups > .handled h2 a", "HTTP 404 from coupons.example");
+        browser.click(".error-groups > .handled h2 button", "HTTP 404 from coupons.example");
+        browser.click(".error-details dd a", "traces");
         browser.click(".found .badge.handled", "1 handled error");
         browser.see("main > .cause.handled", "HTTP 404 from coupons.example");
         assertThat(browser.count(".badge:not(.handled)")).isZero();
@@ -110,7 +112,7 @@ class IncidentsTest {
         browser.see(FIRST_CARD + " caption b", "service.version");
         browser.see(FIRST_CARD + " tbody tr:first-child", "2.5.0");
 
-        browser.click(".views a", "Two versions");
+        browser.click(".against option", "another version");
         browser.see(".selection option:checked", "2.4.4");
         browser.see(
                 FIRST_FINDING, "FROM prices WHERE product_id = ? to postgresql cart-db/cart: 1 →");
@@ -122,9 +124,9 @@ class IncidentsTest {
     void theSlowestProductPagesAreThoseOfOneProduct(Browser browser) {
         browser.open(lastHour);
         browser.enter("#query", "http.route=/products/{id}");
-        browser.see(".builder .chip", "http.route");
+        browser.see("#query", "http.route");
         browser.click("nav a", "Changes");
-        browser.click(".views a", "Selection and rest");
+        browser.click(".against option", "the rest");
         browser.click(".selection button", "Slowest 5%");
         browser.see(FIRST_FINDING, "inventory SELECT sum(amount) FROM stock_movements");
         browser.see(FIRST_CARD + " tbody tr:first-child", "/7");

@@ -27,6 +27,7 @@ class JourneyTest {
         tempo = new RunningTempo(data);
         browser.open(tempo.address("/"));
         browser.see("h1", "Waiting for the first span");
+        browser.see(".command", "OTEL_SERVICE_NAME");
         browser.see(".command", "curl http://localhost:4318/v1/traces");
         tempo.send(Shop.busy(40, 600));
         // The page updates without user action.
@@ -49,6 +50,7 @@ class JourneyTest {
         browser.see("#query", "{ trace:outcome = \"failed\" }");
 
         browser.see(".found .badge", "failed · 502");
+        assertThat(browser.see(".builder", "Service").getText()).doesNotContain("Outcome");
         browser.click(".found b", "POST /checkout");
         browser.see("main > .cause", cause);
         browser.see(".row.failed", "the bank did not answer");
@@ -56,6 +58,7 @@ class JourneyTest {
         browser.see(".details h2", "POST /v2/charges");
         browser.see(".details .message", "503 Service Unavailable");
         browser.see(".details", "the bank did not answer within 300 ms");
+        browser.see(".details .event:has(~ .figures)", "exception");
 
         String address = browser.address();
         browser.reload();
@@ -98,6 +101,22 @@ class JourneyTest {
     }
 
     @Test
+    void keysAndValuesAreSuggestedAndAResultSaysNothingTwice(Browser browser) {
+        browser.open(tempo.address("/ui/"));
+        browser.click("#query", "");
+        browser.press("response.status_c");
+        browser.see(OPTION, "http.response.status_code=");
+        browser.press(Keys.TAB);
+        browser.press("50");
+        browser.see(OPTION, "503");
+        browser.enter(
+                "#query",
+                "{ name = \"POST /v2/charges\" && span.http.response.status_code = 503 }");
+        browser.see(".summary", "3 spans match");
+        assertThat(browser.count(".matches")).isZero();
+    }
+
+    @Test
     void aTraceOpensByItsIdAndTellsWhereTheTimeWent(Browser browser) {
         browser.open(tempo.address("/ui/?order=longest"));
         browser.click(".found b", "POST /checkout");
@@ -107,7 +126,7 @@ class JourneyTest {
         browser.see(".find", "2 matches");
         String id = browser.address().replaceAll(".*[?&]id=([0-9a-f]+).*", "$1");
         browser.click(".brand", "tempo");
-        browser.enter(".open input", id);
+        browser.enter("#query", id);
         browser.see(".heading h1", "POST /checkout");
     }
 
@@ -186,7 +205,8 @@ class JourneyTest {
             browser.enter("input[name=tenant]", "team-a");
             browser.see(".tenant", "team-a");
             browser.see(".command", "-H 'X-Scope-OrgID: team-a'");
-            browser.click("nav a", "Status");
+            browser.click(".zone summary", "");
+            browser.click(".zone a", "Status");
             browser.see(".tenant", "team-a");
             browser.see("h1", "Ready");
         }
@@ -213,7 +233,8 @@ class JourneyTest {
     void theStatusShowsTheInstances(Browser browser, @TempDir Path others) throws Exception {
         try (RunningTempo peer = new RunningTempo(others, "peers: {enabled: true}");
                 var _ = browser.visit(peer.address("/"))) {
-            browser.click("nav a", "Status");
+            browser.click(".zone summary", "");
+            browser.click(".zone a", "Status");
             browser.see(".instances td", "this instance");
             browser.see(".instances small", "log: local");
         }

@@ -136,6 +136,8 @@ class RequestsTest {
                 .addAttributes(Traces.attribute("exception.message", "nil map"));
         open(browser, "errors");
         browser.see(".summary b", "1 request failed");
+        browser.click(".error-groups h2 button", "");
+        browser.see(".error-details", "no stack trace");
         browser.click(".examples a", "");
         assertThat(browser.see("main > .cause", "nil map").getText()).contains("Cause");
         browser.see(".error-chain", "HTTP 502");

@@ -36,7 +36,7 @@ class Screenshots {
             browser.see(".wrong-now", "More calls since");
             save(browser, "search.png");
             browser.click("nav a", "Errors");
-            browser.click(".error-groups > li:nth-child(2) button", "Who is hit");
+            browser.click(".error-groups > li:nth-child(2) h2 button", "");
             browser.see(".impact table", "globex");
             save(browser, "errors.png");
             browser.click("nav a", "Changes");
@@ -52,7 +52,7 @@ class Screenshots {
             browser.see(".groups tbody", "storefront");
             save(browser, "explore.png");
             browser.enter("#query", "constraint violation");
-            browser.see(".builder .chip", "constraint violation");
+            browser.see("#query", "constraint violation");
             browser.click("nav a", "Search");
             browser.click(".found .cause", "INSERT order_lines");
             browser.theme("dark");

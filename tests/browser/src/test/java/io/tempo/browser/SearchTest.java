@@ -83,8 +83,8 @@ class SearchTest {
         browser.see("#query", "");
         browser.press("/");
         browser.press("http.response.status_code=503", Keys.ENTER);
-        browser.see(".builder .chip", "span.http.response.status_code = 503");
-        browser.see(".matches", "POST /v2/charges");
+        browser.see("#query", "span.http.response.status_code = 503");
+        browser.see(".found .cause", "POST /v2/charges");
     }
 
     @Test
@@ -95,7 +95,7 @@ class SearchTest {
         browser.type(".builder [name=field]", "http.response.status_code");
         browser.type(".builder [name=value]", "\"503\"", Keys.ENTER);
         browser.click(".nothing .correction a", "http.response.status_code = 503");
-        browser.see(".matches", "POST /v2/charges");
+        browser.see(".found .cause", "POST /v2/charges");
         browser.enter("#query", "{ service.name = stock }");
         browser.click(".correction button", "{ resource.service.name = \"stock\" }");
         browser.see(".matches", "Reserve items");
@@ -107,10 +107,10 @@ class SearchTest {
         browser.enter("#query", "http.status_code=503");
         browser.see(".nothing", "No span of this time has the attribute http.status_code");
         browser.click(".nothing .correction a", "span.http.response.status_code = 503");
-        browser.see(".matches", "POST /v2/charges");
+        browser.see(".found .cause", "POST /v2/charges");
         browser.enter("#query", "service=stock http.response.status_code=503");
         browser.click(".nothing .correction a", "} && {");
-        browser.see(".matches", "POST /v2/charges");
+        browser.see(".found .cause", "POST /v2/charges");
     }
 
     @Test

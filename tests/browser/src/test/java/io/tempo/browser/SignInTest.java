@@ -82,7 +82,8 @@ class SignInTest {
             browser.click("select.tenant option", "shop");
             browser.see(".found", "web");
 
-            browser.click("nav a", "Status");
+            browser.click(".zone summary", "");
+            browser.click(".zone a", "Status");
             browser.see("h1", "Ready");
             browser.see(".state", "are shown to tokens with the role admin");
             assertThat(browser.count(".problem, .config")).isZero();

@@ -66,7 +66,7 @@ class TraceTest {
     void theWordsOfASearchAreMarkedInItsTraces(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/"));
         browser.enter("#query", "receipt reserve");
-        browser.see(".builder .chip", "receipt reserve");
+        browser.see("#query", "receipt reserve");
         browser.click(".found b", "POST /checkout");
         browser.see(".row.match", "Send receipt");
         browser.see(".row.match", "Reserve items");

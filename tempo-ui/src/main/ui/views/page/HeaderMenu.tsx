@@ -2,9 +2,10 @@ import { useState } from 'preact/hooks';
 
 import { zoneName } from '../../parts/format';
 import { prefer, useSettings } from '../../state/settings';
+import { linkTo } from '../../state/url';
 
-/** Names the zone of all times on the page, and lets the user choose another. */
-export function TimeMenu() {
+/** Names the zone of all times on the page. It opens the choice of another, and the way to the status. */
+export function HeaderMenu() {
   const { zone, nanos } = useSettings();
   const [open, setOpen] = useState(false);
   return (
@@ -17,7 +18,7 @@ export function TimeMenu() {
       }
       onFocusOut={(event) => event.currentTarget.contains(event.relatedTarget as Node | null) || setOpen(false)}
     >
-      <summary class="quiet" title="Time zone">
+      <summary class="quiet" title="Time zone and status">
         {zoneName()}
       </summary>
       {open && (
@@ -37,6 +38,9 @@ export function TimeMenu() {
             />{' '}
             nanoseconds in traces
           </label>
+          <a href={linkTo({ p: 'status' })} onClick={() => setOpen(false)}>
+            Status of the server
+          </a>
         </div>
       )}
     </details>

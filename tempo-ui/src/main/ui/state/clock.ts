@@ -1,0 +1,92 @@
+// A range that ends now follows the clock.
+
+import { rangeOf } from './range';
+import { Store, useStore } from './store';
+import { currentView } from './url';
+
+const LOOK_EVERY_MILLIS = 1000;
+/** A range moves on by this part of its length, so that long ranges, which cost more, are asked for less often. */
+const PART = 1 / 120;
+const SOONEST_MILLIS = 10_000;
+/** What a user opens or points at in order to read it. */
+const READ =
+  'main :is(.error-details, .durations .selected, .builder .new, .range form, :is(li, tr, svg, aside a):hover)';
+
+const ticks = new Store(0);
+const held = new Store<number | undefined>(undefined);
+let askedAt = Date.now();
+let isByClock = false;
+let waiting = 0;
+
+/** Resolves after a time, and not before the tab is visible. */
+export async function pause(millis: number): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve, millis));
+  while (document.hidden) {
+    await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
+  }
+}
+
+/** A number that grows whenever the range has moved on. */
+export function useTicks(): number {
+  return useStore(ticks);
+}
+
+/** When the page was last asked for, in unix milliseconds, if it now stands still because somebody reads it. */
+export function useHeld(): number | undefined {
+  return useStore(held);
+}
+
+/** Whether the clock, and not the user, is the reason for the requests that begin now. */
+export function byClock(): boolean {
+  return isByClock;
+}
+
+/** Notes a request. The clock waits for its end, so that those to a slow server do not pile up. */
+export function awaited(request: Promise<unknown>): void {
+  waiting++;
+  void request.finally(() => waiting--);
+}
+
+/** Moves the range on at once. */
+export function tick(): void {
+  askedAt = Date.now();
+  held.set(undefined);
+  ticks.set(ticks.value + 1);
+}
+
+function isRead(): boolean {
+  return (
+    document.querySelector('main')!.scrollTop > 0 ||
+    document.querySelector(READ) !== null ||
+    document.activeElement?.closest('main :is(li, tr, .plot)') != null ||
+    getSelection()?.type === 'Range'
+  );
+}
+
+export function followClock(): void {
+  for (const action of ['click', 'pointerup', 'keydown', 'change', 'popstate']) {
+    addEventListener(action, () => (isByClock = false), { capture: true });
+  }
+  let shown = '';
+  const look = () => {
+    const { p, q, since, end, tenant } = currentView();
+    const asked = JSON.stringify([p, q, since, end, tenant]);
+    const range = rangeOf({ since });
+    if (asked !== shown) {
+      [shown, askedAt] = [asked, Date.now()];
+      held.set(undefined);
+    }
+    const isDue = Date.now() - askedAt >= Math.max(SOONEST_MILLIS, 1000 * PART * (range.end - range.start));
+    if (!isDue || end || document.hidden || waiting > 0 || !document.querySelector('.range')) {
+      return;
+    }
+    if (isRead()) {
+      held.set(askedAt);
+    } else {
+      isByClock = true;
+      tick();
+    }
+  };
+  look();
+  setInterval(look, LOOK_EVERY_MILLIS);
+}

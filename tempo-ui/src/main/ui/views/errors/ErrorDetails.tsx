@@ -1,0 +1,102 @@
+import { askJson } from '../../api/client';
+import { impactOf, type ErrorGroup, type Example } from '../../api/errors';
+import { textAt, visible } from '../../api/values';
+import { about, count, time } from '../../parts/format';
+import { LongText } from '../../parts/LongText';
+import { Problem } from '../../parts/Parts';
+import { StackTrace } from '../../parts/StackTrace';
+import { useAnswer } from '../../state/answer';
+import type { Range } from '../../state/range';
+import { linkTo, type View } from '../../state/url';
+import { detailsIn, type OtlpTrace } from '../../trace/otlp';
+import { WhoIsHit } from './WhoIsHit';
+
+const STACK = 'exception.stacktrace';
+
+interface Props {
+  id: string;
+  /** The group, if the page has it already. */
+  known?: ErrorGroup;
+  query: string;
+  range: Range;
+  view: View;
+}
+
+/** All about one group of errors: message, stack trace, times, examples, and who is hit. */
+export function ErrorDetails({ id, known, query, range, view }: Props) {
+  const { value: impact, failure } = useAnswer(
+    (signal) => impactOf(id, query, range, signal),
+    [id, query, range.start, range.end],
+  );
+  const group = known ?? impact?.group;
+  return (
+    <div class="error-details">
+      {group && <Exception group={group} view={view} />}
+      {failure !== undefined && <Problem failure={failure} />}
+      {impact ? (
+        <WhoIsHit impact={impact} view={view} />
+      ) : (
+        failure === undefined && (
+          <p class="hint older" role="status">
+            Reading the requests …
+          </p>
+        )
+      )}
+    </div>
+  );
+}
+
+/** The stack trace of a span. If it has none, that of another span of its trace, which names its service. */
+async function stackOf(
+  { traceID, spanID }: Example,
+  signal: AbortSignal,
+): Promise<{ text: string; of?: string } | undefined> {
+  const q = `{ event.${STACK} != nil || span.${STACK} != nil }`;
+  const stacks = detailsIn(await askJson<OtlpTrace>(`api/v2/traces/${traceID}`, { q }, signal)).map((span) => ({
+    text: textAt([...span.attributes, ...span.events.flatMap(({ attributes }) => attributes)], STACK) ?? '',
+    of: span.id === spanID ? undefined : (textAt(span.resource, 'service.name') ?? 'unnamed'),
+  }));
+  return stacks.find(({ of }) => of === undefined) ?? stacks[0];
+}
+
+function Exception({ group, view: { since, start, end } }: { group: ErrorGroup; view: View }) {
+  const [example] = group.examples;
+  const spans = { since, start, end, q: group.query };
+  const stack = useAnswer(async (signal) => example && stackOf(example, signal), [example?.traceID, example?.spanID]);
+  const message = [group.exceptionType, example?.message || group.message].filter(Boolean).join(': ');
+  return (
+    <section class="exception">
+      <p class="full-message">
+        <LongText text={message || 'No message'} />
+      </p>
+      {stack.failure !== undefined && <Problem failure={stack.failure} part="No stack trace" />}
+      {stack.value?.of && (
+        <p class="hint">{`The span has no stack trace. This one is from another span of its trace, in ${visible(stack.value.of)}.`}</p>
+      )}
+      {stack.value ? (
+        <StackTrace text={stack.value.text} />
+      ) : (
+        stack.failure === undefined && (
+          <p class={stack.running ? 'hint older' : 'hint'}>
+            {stack.running ? 'Reading the stack trace …' : 'The newest example has no stack trace.'}
+          </p>
+        )
+      )}
+      <dl>
+        <dt>Seen</dt>
+        <dd>
+          {`from ${time(group.firstUnixMs)} to ${time(group.lastUnixMs)}, in `}
+          <a href={linkTo(spans)}>{about(group.estimated, count(group.requests, 'trace'))}</a>
+        </dd>
+        <dt>Examples</dt>
+        <dd class="examples">
+          {group.examples.map(({ traceID, spanID, startUnixMs }) => (
+            <a href={linkTo({ ...spans, p: 'trace', id: traceID, span: spanID })} title={`Trace ${traceID}`}>
+              {time(startUnixMs).slice(-8)}
+            </a>
+          ))}
+        </dd>
+      </dl>
+    </section>
+  );
+}

@@ -1,0 +1,28 @@
+import { useEffect, useState } from 'preact/hooks';
+
+import { interpret } from '../../api/text';
+import { isPlain } from '../../query/typed';
+import { rangeOf } from '../../state/range';
+import { change, show, type View } from '../../state/url';
+
+/** Whether the query of the address can run. Words, `key=value` or a trace id are first replaced, as if typed. */
+export function useTraceQl(view: View): boolean {
+  const [asItIs, setAsItIs] = useState('');
+  const { q = '' } = view;
+  const isReady = !isPlain(q) || q === asItIs;
+  useEffect(() => {
+    const control = new AbortController();
+    if (!isReady) {
+      interpret(q, rangeOf(view), control.signal).then(
+        ({ query, traceID }) => {
+          setAsItIs(query);
+          traceID ? show({ p: 'trace', id: traceID }, true) : change({ q: query }, true);
+        },
+        // The page then says what is wrong.
+        () => control.signal.aborted || setAsItIs(q),
+      );
+    }
+    return () => control.abort();
+  }, [q, isReady]);
+  return isReady;
+}

@@ -1,0 +1,106 @@
+package io.tempo.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
+
+import java.nio.file.Path;
+
+/** Time ranges: how they follow the clock, and how they are typed and moved. */
+@ExtendWith(ShopInBrowser.class)
+class ClockTest {
+
+    private static final String A_MINUTE_LATER =
+            "Date.now = (now => () => now() + 60000)(Date.now);";
+
+    private static RunningTempo tempo;
+
+    @BeforeAll
+    static void start(@TempDir Path data) throws Exception {
+        tempo = new RunningTempo(data);
+    }
+
+    @AfterAll
+    static void stop() {
+        if (tempo != null) {
+            tempo.close();
+        }
+    }
+
+    @Test
+    void aListOffersNewTracesAndDoesNotMove(Browser browser) throws Exception {
+        fail("kettle", "no water");
+        browser.open(tempo.address("/ui/?q=service=kettle"));
+        browser.see("#query", "{ resource.service.name = \"kettle\" }");
+        browser.see(".found", "no water");
+        fail("kettle", "no power");
+        browser.see(".fresh", "1 new trace");
+        assertThat(browser.count(".found > li")).isEqualTo(1);
+        browser.click(".fresh", "");
+        browser.see(".found > li:first-child", "no power");
+        browser.click(".live-switch", "");
+        browser.see(".live-switch[aria-checked=true]:focus", "");
+        browser.see("nav [aria-current]", "Search");
+    }
+
+    @Test
+    void aPageFollowsTheClockUnlessItIsHiddenOrRead(Browser browser) throws Exception {
+        fail("oven", "too hot");
+        browser.open(tempo.address("/ui/?p=errors&q=service=oven"));
+        browser.click(".error-groups h2 button", "too hot");
+        fail("oven", "door open");
+        browser.run(A_MINUTE_LATER);
+        browser.see(".working", "As of");
+        assertThat(browser.count(".error-groups > li")).isEqualTo(1);
+        browser.click(".working button", "Refresh");
+        browser.see(".error-groups", "door open");
+        browser.click(".error-groups h2 button", "too hot");
+        browser.click(".summary", "");
+
+        browser.awaitIdle();
+        fail("oven", "no gas");
+        // The page's own timer fires before this one, which is set later and is longer.
+        double[] requests =
+                browser.measure(
+                        """
+                        Object.defineProperty(document, 'hidden', { get: () => !window.shown });
+                        const before = requests.started;
+                        %s
+                        setTimeout(() => arguments[0]([requests.started - before]), 1100);
+                        """
+                                .formatted(A_MINUTE_LATER));
+        assertThat(requests).containsExactly(0);
+        browser.run("window.shown = true");
+        browser.see(".error-groups", "no gas");
+    }
+
+    @Test
+    void aRangeIsTypedMovedAndWidened(Browser browser) {
+        browser.open(tempo.address("/ui/?p=map"));
+        browser.click(".range option", "From");
+        browser.enter(".range [name=from]", "soon");
+        browser.see(".range [role=alert]", "soon");
+        browser.enter(".range [name=from]", "now-2h");
+        browser.see(".range option:checked", "Last 2h");
+        browser.click("[aria-label=Wider]", "");
+        browser.see(".range option:checked", "Last 4h");
+        browser.click(".range option", "From");
+        browser.type(".range [name=from]", Keys.chord(Keys.CONTROL, "a"), "2020-01-01T01:00Z");
+        browser.enter(".range [name=to]", "2020-01-01 02:00Z");
+        browser.click("[aria-label=Earlier]", "");
+        assertThat(browser.address()).contains("start=1577838600&end=1577842200");
+    }
+
+    private static void fail(String service, String message) throws Exception {
+        Shop shop = new Shop(message.hashCode());
+        Shop.Made root = shop.root(service, "Heat", System.currentTimeMillis() * 1_000_000, 5);
+        root.fail(message, null);
+        root.finish();
+        tempo.send(shop.request());
+    }
+}
