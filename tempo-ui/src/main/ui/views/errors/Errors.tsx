@@ -1,16 +1,17 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import { errorGroupsOf, type ErrorGroup } from '../../api/errors';
+import { errorGroupsOf, type ErrorGroup, type ErrorGroups } from '../../api/errors';
 import { visible } from '../../api/values';
 import { simpleName, withPeer } from '../../parts/Failure';
-import { count, shortened, time } from '../../parts/format';
-import { Service, Warnings } from '../../parts/Parts';
+import { about, count, shortened, time } from '../../parts/format';
+import { Loading, Service, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
+import { useTicks } from '../../state/clock';
 import { rangeOf, type Range } from '../../state/range';
 import { change, linkTo, useView, type View } from '../../state/url';
-import { WhoIsHit } from './WhoIsHit';
+import { ErrorDetails } from './ErrorDetails';
 
 /** The errors in the matching traces, in groups by where and how they began. */
 export function Errors() {
@@ -21,39 +22,21 @@ export function Errors() {
       const [query, range] = [stagesOf(view.q ?? '').spans, rangeOf(view)];
       return { query, range, ...(await errorGroupsOf(query, range, signal)) };
     },
-    [view.q, view.since, view.start, view.end, view.tenant, again],
+    [view.q, view.since, view.start, view.end, view.tenant, again, useTicks()],
   );
   useEffect(() => {
     document.title = 'Errors – tempo';
   }, []);
-  const about = value?.sample.sampled ? 'about ' : '';
+
   return (
     <>
       <QueryBar view={view} action="Show" failure={failure} onAgain={() => setAgain((n) => n + 1)} />
-      {!value && running && (
-        <p class="loading older" role="status">
-          Reading the errors …
-        </p>
-      )}
+      {!value && running && <Loading text="Reading the errors …" />}
       <Warnings texts={value?.warnings} />
       {value && value.groups.length > 0 && (
         <>
           <div class="summary">
-            <p role="status">
-              <b>{`${about}${count(value.failedRequests, 'request')} failed`}</b>
-              {value.refusedRequests > 0 && ` · ${about}${value.refusedRequests.toLocaleString('en')} refused`}
-              {value.cancelledRequests > 0 && ` · ${about}${value.cancelledRequests.toLocaleString('en')} cancelled`}
-              {value.undecidedRequests > 0 &&
-                ` · ${about}${value.undecidedRequests.toLocaleString('en')} with errors of unknown effect`}
-              {value.handledRequests > 0 &&
-                ` · ${about}${value.handledRequests.toLocaleString('en')} had only handled errors`}
-              {value.backgroundTraces > 0 && ` · ${about}${count(value.backgroundTraces, 'call')} in the background`}
-              {value.incompleteRequests > 0 &&
-                ` · ${value.incompleteRequests.toLocaleString('en')} lack the span of their cause`}
-              {` · ${about && 'at least '}${count(value.groups.length + value.omittedGroups, 'kind')} of error`}
-              {value.omittedGroups > 0 && `, the first ${value.groups.length} are listed`}
-              {about && ` · reasons from a sample of ${count(value.sample.traces, 'trace')}`}
-            </p>
+            <Totals errors={value} />
           </div>
           <ol class={running ? 'error-groups older' : 'error-groups'}>
             {value.groups.map((group) => (
@@ -69,6 +52,27 @@ export function Errors() {
         </div>
       )}
     </>
+  );
+}
+
+function Totals({ errors }: { errors: ErrorGroups }) {
+  const others = {
+    refused: errors.refusedRequests,
+    cancelled: errors.cancelledRequests,
+    'with errors of unknown effect': errors.undecidedRequests,
+    'had only handled errors': errors.handledRequests,
+    'in the background': errors.backgroundTraces,
+    'lack the span of their cause': errors.incompleteRequests,
+  };
+  return (
+    <p role="status">
+      <b>{`${about(errors.estimated, count(errors.failedRequests, 'request'))} failed`}</b>
+      {Object.entries(others).map(
+        ([text, requests]) => requests > 0 && ` · ${about(errors.estimated, requests.toLocaleString('en'))} ${text}`,
+      )}
+      {` · ${count(errors.groups.length + errors.omittedGroups, 'kind')} of error`}
+      {errors.omittedGroups > 0 && `, the first ${errors.groups.length} are listed`}
+    </p>
   );
 }
 
@@ -91,33 +95,32 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
               {group.trend}
             </span>
           )}
-          <a href={linkTo(spans)} title={visible(group.exceptionType) || 'Show their traces'}>
+          <button
+            type="button"
+            aria-expanded={isOpen}
+            onClick={() => change({ group: isOpen ? undefined : group.id }, true)}
+          >
             {group.exceptionType && <strong>{`${visible(simpleName(group.exceptionType))} `}</strong>}
             {visible(shortened(group.message, 240)) || (group.exceptionType ? '' : 'No message')}
-          </a>
+          </button>
         </h2>
         <p>
           {(group.service || group.operation) && <Service name={group.service || 'unnamed'} />}{' '}
           {visible(withPeer(group.operation, group.peer, group.message))}
           {group.waitingFor && `, while waiting for ${visible(group.waitingFor)}`}
-          <button
-            type="button"
-            class="quiet"
-            aria-expanded={isOpen}
-            onClick={() => change({ group: isOpen ? undefined : group.id }, true)}
-          >
-            Who is hit
-          </button>
         </p>
       </div>
       <a
         class="total"
         href={linkTo(spans)}
-        title="Requests with this error, by what it did to them. A request can have several errors."
+        title="Show the traces. Requests with this error, by what it did to them. A request can have several errors."
       >
-        {group.failed > 0 && <b class="wrongs">{`${group.failed.toLocaleString('en')} failed`}</b>}
+        {group.failed > 0 && (
+          <b class="wrongs">{`${about(group.estimated, group.failed.toLocaleString('en'))} failed`}</b>
+        )}
         {Object.entries(others).map(
-          ([outcome, requests]) => requests > 0 && <span>{`${requests.toLocaleString('en')} ${outcome}`}</span>,
+          ([outcome, requests]) =>
+            requests > 0 && <span>{`${about(group.estimated, requests.toLocaleString('en'))} ${outcome}`}</span>,
         )}
       </a>
       <Trend counts={group.counts} range={range} />
@@ -126,16 +129,8 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
         <dd>{time(group.firstUnixMs)}</dd>
         <dt>Last</dt>
         <dd>{time(group.lastUnixMs)}</dd>
-        <dt>Examples</dt>
-        <dd class="examples">
-          {group.examples.map(({ traceID, spanID, startUnixMs }) => (
-            <a href={linkTo({ ...spans, p: 'trace', id: traceID, span: spanID })} title={`Trace ${traceID}`}>
-              {time(startUnixMs).slice(-8)}
-            </a>
-          ))}
-        </dd>
       </dl>
-      {isOpen && <WhoIsHit group={group} query={query} range={range} view={view} />}
+      {isOpen && <ErrorDetails id={group.id} known={group} query={query} range={range} view={view} />}
     </li>
   );
 }

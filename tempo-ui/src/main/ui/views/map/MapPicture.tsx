@@ -3,7 +3,7 @@ import { useMemo, useState } from 'preact/hooks';
 import type { Edge, MapNode } from '../../api/map';
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
-import { amount, count, shortened } from '../../parts/format';
+import { about, amount, count, shortened } from '../../parts/format';
 import { Viewport } from '../../parts/Viewport';
 import { linkTo, type View } from '../../state/url';
 import { curve, NODE, placeLabels, type Drawing } from './drawing';
@@ -42,6 +42,7 @@ export function MapPicture({ nodes, drawing, view }: Props) {
       ),
     [drawing],
   );
+  const worst = edges.at(-1)?.failed ? drawing.lines.get(edges.at(-1)!) : undefined;
   const most = Math.max(1, ...edges.map(({ calls }) => calls));
   const near = new Set(
     edges.filter(
@@ -61,7 +62,12 @@ export function MapPicture({ nodes, drawing, view }: Props) {
           ? visible(figuresOf(pointed, nodes))
           : 'Red marks failed calls, with their share. Point at an arrow for its figures; click a box to see only its neighbours.'}
       </p>
-      <Viewport label="Map of the calls, which the table below lists" width={drawing.width} height={drawing.height}>
+      <Viewport
+        label="Map of the calls, which the table below lists"
+        width={drawing.width}
+        height={drawing.height}
+        centre={worst?.[Math.floor(worst.length / 2)]}
+      >
         <defs>
           {['', 'bad'].map((name) => (
             <marker
@@ -115,7 +121,7 @@ export function MapPicture({ nodes, drawing, view }: Props) {
             >
               <g
                 class={`place ${node.kind} ${lookOf(node.failed, node.requests)}`}
-                style={hue(node.name)}
+                style={node.kind === 'service' ? hue(node.name) : undefined}
                 transform={`translate(${x} ${y})`}
               >
                 <rect class="box" {...NODE} rx={node.kind === 'service' ? 6 : 13} />
@@ -160,5 +166,5 @@ function figuresOf(part: Edge | MapNode, nodes: Map<string, MapNode>): string {
     return `${part.name}: ${count(part.requests, 'request')}, ${failed}`;
   }
   const ends = `From ${nodes.get(part.from)?.name} to ${nodes.get(part.to)?.name}`;
-  return `${ends}: ${part.linked ? 'span links' : `${count(part.calls, 'call')}, ${failed}, p95 ${amount(part.p95Ms / 1000, 'seconds')}`}`;
+  return `${ends}: ${part.linked ? 'span links' : `${about(part.estimated, count(part.calls, 'call'))}, ${failed}, p95 ${amount(part.p95Ms / 1000, 'seconds')}`}`;
 }
