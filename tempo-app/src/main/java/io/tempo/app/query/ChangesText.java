@@ -57,7 +57,7 @@ final class ChangesText {
         }
     }
 
-    private static String share(JsonNode field, String others) {
+    static String share(JsonNode field, String others) {
         JsonNode value = field.at("/values/0");
         return Cells.clean(
                 "%s = %s in %s (%s %s)"
@@ -141,7 +141,7 @@ final class ChangesText {
         return percent > 0 && percent < 1 ? "<1%" : Math.round(percent) + "%";
     }
 
-    private static String plain(String text, Terminal terminal) {
+    static String plain(String text, Terminal terminal) {
         return Cells.clean(terminal.unicode() ? text : text.replace("→", "->").replace('−', '-'));
     }
 }

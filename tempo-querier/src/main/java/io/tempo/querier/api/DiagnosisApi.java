@@ -27,7 +27,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code /api/requests}, {@code /api/errors}, {@code /api/changes} and {@code /api/sampling}. */
+/**
+ * {@code /api/requests}, {@code /api/incidents}, {@code /api/errors}, {@code /api/changes} and
+ * {@code /api/sampling}.
+ */
 final class DiagnosisApi {
 
     private static final int DEFAULT_STEPS = 60;

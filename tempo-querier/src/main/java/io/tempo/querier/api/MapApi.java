@@ -9,6 +9,8 @@ import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.map.MapBuilder;
 import io.tempo.querier.map.ServiceMap;
 
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 
 /** {@code /api/map}, and the same as a tool of a language model. */
@@ -31,17 +33,25 @@ final class MapApi {
                 "Says which services call which services, databases and external servers, with the"
                     + " number of calls, the failed ones and their duration. Failing connections"
                     + " come first; unanswered calls mean that a service is down or unreachable.",
-                McpRange.arguments(McpDiagnosis.QUERY),
+                McpRange.arguments(McpDiagnosis.QUERY, McpForm.SHORT.argument()),
                 this::answer);
     }
 
     private Tool.Content answer(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
         QueryParams parameters = McpDiagnosis.selection(arguments, api.clock()).build();
-        return Tool.Content.json(
-                "map",
-                JsonTrees.of(build(new Parameters(parameters), caller)),
-                "Narrow the query to the traces of one service.");
+        ServiceMap map = build(new Parameters(parameters), caller);
+        // A list that is too long keeps its first entries.
+        List<ServiceMap.Node> failingFirst =
+                map.nodes().stream()
+                        .sorted(Comparator.comparingLong(node -> -node.failed()))
+                        .toList();
+        return McpForm.SHORT
+                .unlessIn(arguments)
+                .content(
+                        "map",
+                        JsonTrees.of(new ServiceMap(failingFirst, map.edges(), map.warnings())),
+                        "Narrow the query to the traces of one service.");
     }
 
     private ServiceMap build(Parameters parameters, Caller caller)

@@ -15,9 +15,6 @@ import java.util.Map;
 /** The {@link DiagnosisApi} as tools of a language model. */
 final class McpDiagnosis {
 
-    /** Enough to show when errors began and ended. */
-    private static final int STEPS = 12;
-
     static final Tool.Argument QUERY =
             Tool.Argument.optional(
                     "query", "only the traces that this TraceQL query finds; all if left out");
@@ -34,6 +31,15 @@ final class McpDiagnosis {
 
         return List.of(
                 new Tool<>(
+                        "get-incidents",
+                        "Says what went wrong in a time range, one operation at a time: errors,"
+                            + " slower calls, or more or fewer calls, with start and end, the"
+                            + " figure before and inside, the requests hit, the cause, what the"
+                            + " calls share, and a release that coincides. Begin a diagnosis with"
+                            + " it.",
+                        McpRange.arguments(QUERY, McpForm.SHORT.argument()),
+                        this::incidents),
+                new Tool<>(
                         "get-errors",
                         "Says why requests fail: groups the errors of a time range by where they"
                             + " began, and tells those that made requests fail from handled ones."
@@ -44,7 +50,8 @@ final class McpDiagnosis {
                                 Tool.Argument.optional(
                                         "group_id",
                                         "the id of a group; give the query and times that listed"
-                                                + " it")),
+                                                + " it"),
+                                McpForm.SHORT.argument()),
                         this::errors),
                 new Tool<>(
                         "get-changes",
@@ -73,8 +80,20 @@ final class McpDiagnosis {
                                         "whether to add the call tree with the figures of both"
                                                 + " sides",
                                         false,
-                                        List.of("true", "false"))),
+                                        List.of("true", "false")),
+                                McpForm.SHORT.argument()),
                         this::changes));
+    }
+
+    private Tool.Content incidents(Map<String, String> arguments, Caller caller)
+            throws ApiException, InterruptedException {
+        Parameters parameters = new Parameters(selection(arguments, clock).build());
+        return McpForm.SHORT
+                .unlessIn(arguments)
+                .content(
+                        "incidents",
+                        JsonTrees.of(api.incidents(parameters, caller)),
+                        "Narrow the query or the time range.");
     }
 
     private Tool.Content errors(Map<String, String> arguments, Caller caller)
@@ -84,15 +103,22 @@ final class McpDiagnosis {
         Parameters parameters =
                 new Parameters(
                         selection
-                                .addLong("step", Math.max(1, Math.ceilDiv(seconds, STEPS)))
+                                .addLong("step", Math.max(1, Math.ceilDiv(seconds, McpForm.STEPS)))
                                 .build());
         String group = arguments.get("group_id");
-        return Tool.Content.json(
-                "errors",
+        ObjectNode answer =
                 JsonTrees.of(
                         group == null
                                 ? api.errors(parameters, caller)
-                                : api.impact(group, parameters, caller)),
+                                : api.impact(group, parameters, caller));
+        McpForm form = McpForm.SHORT.unlessIn(arguments);
+        if (form == McpForm.SHORT) {
+            // The generated queries are half of a list; a group's own answer has its query.
+            answer.path("groups").forEach(one -> ((ObjectNode) one).remove("query"));
+        }
+        return form.content(
+                "errors",
+                answer,
                 "Narrow the query or the time range, or ask for one group with group_id.");
     }
 
@@ -116,7 +142,9 @@ final class McpDiagnosis {
             answer.remove(List.of("tree", "omittedNodes"));
             answer.path("findings").forEach(finding -> ((ObjectNode) finding).remove("nodes"));
         }
-        return Tool.Content.json("changes", answer, "Narrow the query to one root operation.");
+        return McpForm.SHORT
+                .unlessIn(arguments)
+                .content("changes", answer, "Narrow the query to one root operation.");
     }
 
     /** The {@link #QUERY} and the time range of a tool as parameters of the HTTP API. */

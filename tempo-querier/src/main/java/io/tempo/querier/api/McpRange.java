@@ -48,6 +48,14 @@ record McpRange(Instant start, Instant end) {
         return new McpRange(time(arguments, "start", now).orElse(end.minus(length)), end);
     }
 
+    /** As the parameters of a search, whose window is of whole seconds and includes its end. */
+    QueryParams inSeconds() {
+        return QueryParams.builder()
+                .addLong("start", start.getEpochSecond())
+                .addLong("end", end.getEpochSecond())
+                .build();
+    }
+
     /** An argument in RFC 3339, or {@code now}, or such as {@code now-15m}. */
     static Optional<Instant> time(Map<String, String> arguments, String name, Instant now)
             throws ApiException {

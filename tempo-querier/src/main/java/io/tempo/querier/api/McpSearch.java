@@ -2,9 +2,11 @@ package io.tempo.querier.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.QueryParams;
+import com.linecorp.armeria.common.QueryParamsBuilder;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.tempopb.SearchResponse;
+import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.api.mcp.Tool;
@@ -26,20 +28,28 @@ final class McpSearch {
         this.text = text;
     }
 
-    Tool.Content run(String typed, Instant start, Instant end, Caller caller)
+    Tool.Content run(String typed, McpRange times, McpForm form, Caller caller)
             throws ApiException, InterruptedException {
-        // The window is of whole seconds, and its end is within it.
-        QueryParams range = range(start.getEpochSecond(), end.getEpochSecond());
+        QueryParams range = times.inSeconds();
         TextApi.Interpretation meant = text.interpret(typed, new Parameters(range), caller);
-        check(meant);
-        if (meant.traceStartSeconds().isPresent()) {
-            long second = meant.traceStartSeconds().getAsLong();
-            range = range(second, second + 1);
+        // A metrics query would find the spans that it computes from, which nobody means.
+        if (parse(meant).isMetrics()) {
+            throw ApiException.badRequest(
+                    "this is a metrics query: use traceql-metrics-instant or"
+                            + " traceql-metrics-range");
         }
-        QueryParams parameters =
-                range.toBuilder().add("q", DetailsHint.addedTo(meant.query())).build();
+        if (meant.traceStartSeconds().isPresent()) {
+            Instant start = Instant.ofEpochSecond(meant.traceStartSeconds().getAsLong());
+            range = new McpRange(start, start.plusSeconds(1)).inSeconds();
+        }
+        QueryParamsBuilder parameters =
+                range.toBuilder().add("q", DetailsHint.addedTo(meant.query()));
+        if (form == McpForm.SHORT) {
+            parameters.addInt("spss", 1);
+        }
         Reply<SearchResponse> reply =
-                search.search(new Parameters(parameters), caller, PartialAnswers.unwanted());
+                search.search(
+                        new Parameters(parameters.build()), caller, PartialAnswers.unwanted());
         List<String> notes = new ArrayList<>(meant.notes());
         if (!meant.query().equals(typed)) {
             notes.addFirst("The query was " + meant.query());
@@ -53,28 +63,19 @@ final class McpSearch {
         if (!notes.isEmpty()) {
             notes.forEach(answer.putArray("notes")::add);
         }
-        return Tool.Content.json(
+        return form.content(
                 "search-results",
                 answer,
                 "Narrow the query or the time range, or select fewer attributes.");
     }
 
-    private static void check(TextApi.Interpretation meant) throws ApiException {
+    /** Parses a query; the error has the correction, if there is one. */
+    static Query parse(TextApi.Interpretation meant) throws ApiException {
         try {
-            // A metrics query would find the spans that it computes from, which nobody means.
-            if (TraceQl.parseAndValidate(meant.query()).isMetrics()) {
-                throw ApiException.badRequest(
-                        "this is a metrics query: use traceql-metrics-instant or"
-                                + " traceql-metrics-range");
-            }
+            return TraceQl.parseAndValidate(meant.query());
         } catch (TraceQlException e) {
             String correction = meant.correction().orElseThrow(() -> e);
             throw ApiException.badRequest(e.getMessage() + ". Did you mean " + correction + "?");
         }
-    }
-
-    private static QueryParams range(long startSeconds, long endSeconds) {
-        return QueryParams.of(
-                "start", Long.toString(startSeconds), "end", Long.toString(endSeconds));
     }
 }

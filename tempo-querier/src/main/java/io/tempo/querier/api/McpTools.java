@@ -3,6 +3,8 @@ package io.tempo.querier.api;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.QueryParams;
 
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.api.diff.TraceComparison;
@@ -19,11 +21,10 @@ import java.util.Map;
 final class McpTools {
 
     private static final String QUERY = "query";
-    private static final String FEWER_SERIES =
-            "Narrow the filter, group by fewer attributes, or add | topk(10).";
+    
 
     private final McpSearch search;
-    private final MetricsApi metrics;
+    private final McpMetrics metrics;
     private final TraceApi traces;
     private final TraceDiffApi differences;
     private final TagApi tags;
@@ -33,7 +34,7 @@ final class McpTools {
 
     McpTools(
             McpSearch search,
-            MetricsApi metrics,
+            McpMetrics metrics,
             TraceApi traces,
             TraceDiffApi differences,
             TagApi tags,
@@ -64,35 +65,9 @@ final class McpTools {
                                 Tool.Argument.required(
                                         QUERY,
                                         "TraceQL, such as { status = error }; or plain words, an"
-                                                + " order's number or a log line with a trace id")),
+                                                + " order's number or a log line with a trace id"), McpForm.FULL.argument()),
                         this::search));
-        tools.add(
-                new Tool<>(
-                        "traceql-metrics-instant",
-                        "Computes one number for each series over the whole time range with a"
-                                + " TraceQL metrics query.",
-                        McpRange.arguments(metricsQuery()),
-                        (arguments, caller) ->
-                                json(
-                                        "metrics-instant",
-                                        metrics.instant(
-                                                metricsParameters(arguments),
-                                                caller,
-                                                PartialAnswers.unwanted()),
-                                        FEWER_SERIES)));
-        tools.add(
-                new Tool<>(
-                        "traceql-metrics-range",
-                        "Computes time series with a TraceQL metrics query.",
-                        McpRange.arguments(metricsQuery()),
-                        (arguments, caller) ->
-                                json(
-                                        "metrics-range",
-                                        metrics.range(
-                                                metricsParameters(arguments),
-                                                caller,
-                                                PartialAnswers.unwanted()),
-                                        FEWER_SERIES)));
+        tools.addAll(metrics.tools());
         tools.add(new McpTrace(traces).tool());
         tools.addAll(new McpDiagnosis(diagnosis, clock).tools());
         tools.add(map.tool());
@@ -160,8 +135,7 @@ final class McpTools {
                                 Tool.Content.json(
                                         "attribute-values",
                                         LlmFormat.tagValues(
-                                                        tags.valuesV2(
-                                                                        arguments.get("name"),
+                                                        tags.valuesV2(inAnyScope(arguments.get("name")),
                                                                         parameters(
                                                                                 arguments,
                                                                                 "filter-query",
@@ -191,10 +165,7 @@ final class McpTools {
         return tools;
     }
 
-    private static Tool.Argument metricsQuery() {
-        return Tool.Argument.required(
-                QUERY, "TraceQL with a metrics function, such as { status = error } | rate()");
-    }
+    
 
     private static Tool.Content json(String type, Reply<? extends Message> reply, String advice) {
         return Tool.Content.json(type, JsonTrees.of(reply.message()), advice);
@@ -203,17 +174,19 @@ final class McpTools {
     private Tool.Content search(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
         McpRange range = McpRange.of(arguments, clock.instant());
-        return search.run(arguments.get(QUERY), range.start(), range.end(), caller);
+        return search.run(arguments.get(QUERY), range, McpForm.FULL.unlessIn(arguments), caller);
     }
 
-    private Parameters metricsParameters(Map<String, String> arguments) throws ApiException {
-        McpRange range = McpRange.of(arguments, clock.instant());
-        return new Parameters(
-                QueryParams.builder()
-                        .add("q", arguments.get(QUERY))
-                        .add("start", range.start().toString())
-                        .add("end", range.end().toString())
-                        .build());
+    
+
+    /** Models write keys as OpenTelemetry does, without a scope. */
+    private static String inAnyScope(String name) {
+        try {
+            TraceQl.parseAttribute(name);
+            return name;
+        } catch (TraceQlException e) {
+            return name.matches("[\\w.-]+") ? "." + name : name;
+        }
     }
 
     private static Tool.Argument sideTime(String name) {

@@ -40,7 +40,8 @@ final class McpTrace {
                         Tool.Argument.optional(
                                 "query",
                                 "only the spans that match this TraceQL filter, such as { duration"
-                                        + " > 100ms }")),
+                                        + " > 100ms }"),
+                        McpForm.FULL.argument()),
                 this::trace);
     }
 
@@ -61,14 +62,18 @@ final class McpTrace {
         }
         // Of the whole trace, whatever the filter leaves.
         TraceDetails details = TraceColumns.detailsOf(response.getTrace().toByteArray());
-        ObjectNode answer =
-                LlmFormat.trace(filter.map(f -> filtered(response, f)).orElse(response));
-        if (answer.isEmpty()) {
-            answer.put("message", "no span of the trace matches the query");
+        ObjectNode spans = LlmFormat.trace(filter.map(f -> filtered(response, f)).orElse(response));
+        if (spans.isEmpty()) {
+            spans.put("message", "no span of the trace matches the query");
         }
-        answer.setAll(JsonTrees.of(details.toProto()));
-        ShortTrace.shorten(answer, details.cause().map(TraceCause::getSpanID).stream().toList());
-        return Tool.Content.json("trace", answer, ADVICE);
+
+        McpForm form = McpForm.FULL.unlessIn(arguments);
+        ObjectNode answer = form.apply(JsonTrees.of(details.toProto()).setAll(spans));
+        ShortTrace.shorten(
+                answer,
+                details.cause().map(TraceCause::getSpanID).stream().toList(),
+                form.maxBytes());
+        return form.limited("trace", answer, ADVICE);
     }
 
     private static TraceByIDResponse filtered(TraceByIDResponse response, TraceFilter filter) {

@@ -94,8 +94,7 @@ public final class QueryApi implements AutoCloseable {
                         ? Optional.of(
                                 new McpApi(
                                         new McpTools(
-                                                new McpSearch(search, text),
-                                                metrics,
+                                                new McpSearch(search, text), new McpMetrics(metrics, text, clock),
                                                 traces,
                                                 differences,
                                                 tags,

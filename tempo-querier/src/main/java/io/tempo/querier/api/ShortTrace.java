@@ -55,19 +55,19 @@ final class ShortTrace {
      *
      * @param first the ids of the spans that matter most
      */
-    static void shorten(ObjectNode answer, List<String> first) {
+    static void shorten(ObjectNode answer, List<String> first, int maxBytes) {
         if (!(answer.at("/trace/services") instanceof ArrayNode services)) {
             return;
         }
         ShortTrace trace = new ShortTrace(services);
-        if (trace.fits(answer)) {
+        if (trace.fits(answer, maxBytes)) {
             return;
         }
         int all = trace.spans.size();
-        int textLength = Math.max(MIN_TEXT_LENGTH, AnswerLimit.MAX_BYTES / TEXT_SHARE / all);
+        int textLength = Math.max(MIN_TEXT_LENGTH, maxBytes / TEXT_SHARE / all);
         ObjectNode parent = (ObjectNode) answer.get("trace");
         parent.remove("services");
-        trace.room = AnswerLimit.MAX_BYTES - AnswerLimit.sizeOf(answer) - 100;
+        trace.room = maxBytes - AnswerLimit.sizeOf(answer) - 100;
         parent.set("services", services);
         int left = all - trace.choose(first, textLength);
         trace.prune(services);
@@ -84,9 +84,8 @@ final class ShortTrace {
     }
 
     /** Does not print a trace whose number of spans already says no. */
-    private boolean fits(ObjectNode answer) {
-        return spans.size() < AnswerLimit.MAX_BYTES / 100
-                && AnswerLimit.sizeOf(answer) <= AnswerLimit.MAX_BYTES;
+    private boolean fits(ObjectNode answer, int maxBytes) {
+        return spans.size() < maxBytes / 100 && AnswerLimit.sizeOf(answer) <= maxBytes;
     }
 
     /** Returns how many spans are kept. */

@@ -69,7 +69,7 @@ class DiagnosisTest {
     @Test
     void theMapIsTheSameForTheCommandLineAndMcp() throws Exception {
         JsonNode edges = client.json("/api/map?" + minutes(25, 17)).path("edges");
-        assertThat(tool("get-service-map").path("edges")).isEqualTo(edges);
+        assertThat(tool("get-service-map", "short", "false").path("edges")).isEqualTo(edges);
         assertThat(command("map"))
                 .containsPattern("FAILING +REQUESTS +FAILED")
                 .containsPattern(
@@ -189,8 +189,11 @@ class DiagnosisTest {
                         "{ rootName = `GET /cart` }");
         assertThat(relative.path("attributes").findValuesAsText("value")).contains("2.5.0");
         JsonNode since = tool("get-changes", "start", "", "since", "5m").path("current");
-        assertThat(since.path("endUnixMs").asLong() - since.path("startUnixMs").asLong())
-                .isEqualTo(300_000);
+        assertThat(
+                        Duration.between(
+                                Instant.parse(since.path("start").asText()),
+                                Instant.parse(since.path("end").asText())))
+                .hasMinutes(5);
         assertThat(tool("traceql-search", "query", "{ }").at("/traces/0").fieldNames())
                 .toIterable()
                 .contains("spanSets", "spanSet");
@@ -240,6 +243,72 @@ class DiagnosisTest {
         assertThat(command("errors", "--group", group)).contains(hit);
         assertThat(tool("get-errors").at("/groups/0/id").asText()).isEqualTo(group);
         assertThat(tool("get-errors", "group_id", group).path("text").asText()).isEqualTo(hit);
+    }
+
+    @Test
+    void theOutageIsOneIncidentForTheApiTheCommandLineAndMcp() throws Exception {
+        JsonNode outage = client.json("/api/incidents?" + minutes(25, 17)).at("/incidents/0");
+        assertThat(outage.path("kind").asText()).isEqualTo("errors");
+        assertThat(outage.path("service").asText()).isEqualTo("payment");
+
+        String text = outage.path("text").asText();
+        assertThat(command("incidents").replace("->", "→"))
+                .contains(" 1. " + text, outage.at("/cause/group").asText());
+        JsonNode told = tool("get-incidents").at("/incidents/0");
+        assertThat(told.fieldNames()).toIterable().startsWith("text", "cause");
+        assertThat(told.path("text").asText()).isEqualTo(text);
+        assertThat(Instant.parse(told.path("start").asText()).toEpochMilli())
+                .isEqualTo(outage.path("startUnixMs").asLong());
+    }
+
+    @Test
+    void shortAnswersHaveAFewKilobytesAndTheSameFigures() throws Exception {
+        String count = "{ } | count_over_time() by (resource.service.name)";
+        JsonNode counts = tool("traceql-metrics-range", "query", count, "short", "true");
+        JsonNode totals = tool("traceql-metrics-instant", "query", count, "short", "true");
+        assertThat(counts.has("omitted")).isFalse();
+        assertThat(counts.path("series").findValuesAsText("resource.service.name"))
+                .hasSizeGreaterThan(5)
+                .containsExactlyInAnyOrderElementsOf(
+                        totals.findValuesAsText("resource.service.name"));
+        assertThat(counts.at("/series/0/values"))
+                .hasSameSizeAs(counts.path("times"))
+                .hasSizeBetween(12, 14);
+
+        JsonNode found =
+                tool("traceql-search", "query", "{ trace:outcome = `failed` }", "short", "true");
+        assertThat(found.path("traces")).hasSizeGreaterThan(4);
+        JsonNode trace =
+                tool(
+                        "get-trace",
+                        "trace_id",
+                        found.at("/traces/0/traceID").asText(),
+                        "short",
+                        "true");
+        assertThat(trace.fieldNames()).toIterable().startsWith("outcome", "cause");
+        assertThat(trace.path("trace").findValuesAsText("spanId"))
+                .contains(trace.at("/cause/spanID").asText());
+
+        JsonNode errors = tool("get-errors");
+        assertThat(errors.at("/groups/0/failed"))
+                .isEqualTo(tool("get-errors", "short", "false").at("/groups/0/failed"));
+        for (JsonNode answer :
+                List.of(
+                        counts,
+                        found,
+                        trace,
+                        errors,
+                        tool("get-changes"),
+                        tool("get-service-map"),
+                        tool("get-incidents"))) {
+            System.out.println(
+                    "SHORT "
+                            + answer.toString().length()
+                            + " "
+                            + answer.toString()
+                                    .substring(0, Math.min(1700, answer.toString().length())));
+            assertThat(answer.toString()).hasSizeLessThan(6500);
+        }
     }
 
     @Test

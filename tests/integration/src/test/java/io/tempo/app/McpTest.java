@@ -197,8 +197,8 @@ class McpTest {
                 content(use("get-attribute-values", "name", "status"), "attribute-values");
         assertThat(values.path("tagValues").path("keyword").toString())
                 .isEqualTo("[\"unset\",\"ok\",\"error\"]");
-        assertThat(error(use("get-attribute-values", "name", "service.name")))
-                .contains("invalid tag name");
+        assertThat(content(use("get-attribute-values", "name", "service.name"), "attribute-values").has("tagValues")).isTrue();
+        assertThat(error(use("get-attribute-values", "name", "span:none"))).contains("invalid tag name");
     }
 
     @Test

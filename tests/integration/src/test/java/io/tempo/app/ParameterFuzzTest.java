@@ -230,6 +230,8 @@ class ParameterFuzzTest {
                 endpoint("/api/query/explain", searchParameters),
                 endpoint("/api/query/suggest", searchParameters),
                 endpoint("/api/errors", "q", "{}", "start", start, "end", end, "step", "60"),
+                endpoint("/api/requests", "q", "{}", "start", start, "end", end, "step", "60"),
+                endpoint("/api/incidents", "q", "{}", "start", start, "end", end, "step", "60"),
                 endpoint("/api/map", "q", "{}", "start", start, "end", end, "links", "true"),
                 endpoint("/api/changes", "q", "{}", "start", start, "end", end,
                         "baselineQ", "{}", "baselineStart", start, "baselineEnd", end),

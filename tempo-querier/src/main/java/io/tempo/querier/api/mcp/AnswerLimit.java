@@ -40,10 +40,10 @@ public final class AnswerLimit {
      *
      * @param advice how to ask for what is left out
      */
-    public static ObjectNode apply(ObjectNode answer, String advice) {
+    public static ObjectNode apply(ObjectNode answer, int maxBytes, String advice) {
         AnswerLimit limit = new AnswerLimit();
         JsonNode earlier = answer.remove("omitted");
-        limit.fit(answer, "the answer", MAX_BYTES);
+        limit.fit(answer, "the answer", maxBytes);
         List<String> notices = new ArrayList<>();
         if (earlier != null) {
             notices.add(earlier.asText());

@@ -173,9 +173,7 @@ public final class McpServer<C> {
         capabilities.putObject("resources");
         result.put(
                 "instructions",
-                "Finds and measures traces. To diagnose a problem, begin with get-errors or"
-                        + " get-changes. Look at the names and values of attributes before you"
-                        + " write a query, and read docs-traceql for the language.");
+                "Finds and measures traces. To diagnose a problem, begin with get-incidents, then get-errors or get-changes. Set short to true to save context. Look at the names and values of attributes before you write a query, and read docs-traceql for the language.");
         return result;
     }
 

@@ -73,7 +73,12 @@ public record Tool<C>(String name, String description, List<Argument> arguments,
          * @param advice how to ask for what is left out
          */
         public static Content json(String type, ObjectNode answer, String advice) {
-            return new Content(type, "json", AnswerLimit.apply(answer, advice).toString());
+            return json(type, answer, AnswerLimit.MAX_BYTES, advice);
+        }
+
+        /** An answer in JSON, within a lower limit. */
+        public static Content json(String type, ObjectNode answer, int maxBytes, String advice) {
+            return new Content(type, "json", AnswerLimit.apply(answer, maxBytes, advice).toString());
         }
     }
 }

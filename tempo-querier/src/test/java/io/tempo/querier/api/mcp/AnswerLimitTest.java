@@ -29,7 +29,7 @@ class AnswerLimitTest {
             values.add("value " + i);
         }
         answer.put("status", "complete");
-        AnswerLimit.apply(answer, "Narrow it.");
+        AnswerLimit.apply(answer, AnswerLimit.MAX_BYTES, "Narrow it.");
         int kept = answer.path("values").size();
         assertThat(kept).isGreaterThan(2_500);
         assertThat(answer.path("values").path(kept - 1).asText()).isEqualTo("value " + (kept - 1));
@@ -44,7 +44,8 @@ class AnswerLimitTest {
         for (int i = 0; i < 60; i++) {
             ObjectNode whole =
                     JSON.objectNode().set("answer", value(random, random.nextInt(100_000)));
-            ObjectNode answer = AnswerLimit.apply(whole.deepCopy(), "Narrow it.");
+            ObjectNode answer =
+                    AnswerLimit.apply(whole.deepCopy(), AnswerLimit.MAX_BYTES, "Narrow it.");
             String inMessage = TextNode.valueOf(answer.toString()).toString();
             assertThat(inMessage.getBytes(StandardCharsets.UTF_8).length).isLessThan(49_000);
             assertThat(StandardCharsets.UTF_8.newEncoder().canEncode(inMessage)).isTrue();

@@ -1,0 +1,84 @@
+package io.tempo.app.query;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.app.client.ApiRequest;
+import io.tempo.app.terminal.Quantity;
+import io.tempo.app.terminal.Terminal;
+import io.tempo.app.terminal.Times;
+
+import picocli.CommandLine.Command;
+
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+
+/** {@code tempo query incidents}. */
+@Command(
+        name = "incidents",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "Says what went wrong, from when to when, and why.")
+final class IncidentsCommand extends SelectionCommand {
+
+    @Override
+    ApiRequest request() {
+        return selecting(times.range(), "api", "incidents");
+    }
+
+    @Override
+    void show(JsonNode answer, Terminal terminal, PrintWriter out) {
+        if (answer.path("incidents").isEmpty()) {
+            out.println("no incidents found");
+        }
+        int rank = 0;
+        for (JsonNode incident : answer.path("incidents")) {
+            out.printf(
+                    "%2d. %s%n",
+                    ++rank, ChangesText.plain(incident.path("text").asText(), terminal));
+            details(incident, terminal)
+                    .forEach(line -> out.println("    " + ChangesText.plain(line, terminal)));
+        }
+        answer.path("warnings").forEach(warning -> warn(warning.asText()));
+    }
+
+    private static List<String> details(JsonNode incident, Terminal terminal) {
+        List<String> lines = new ArrayList<>();
+        lines.add(
+                "from %s, %s; service %s; %s%s"
+                        .formatted(
+                                time(incident.path("startUnixMs"), terminal),
+                                incident.path("ongoing").asBoolean()
+                                        ? "ongoing"
+                                        : "until " + time(incident.path("endUnixMs"), terminal),
+                                incident.path("service").asText(),
+                                incident.path("estimated").asBoolean() ? "about " : "",
+                                Quantity.count(incident.path("requests").asLong(), "request")));
+        JsonNode cause = incident.path("cause");
+        if (cause.isObject()) {
+            String error =
+                    cause.path("exceptionType").asText() + " " + cause.path("message").asText();
+            lines.add(
+                    "cause: %s (group %s)".formatted(error.strip(), cause.path("group").asText()));
+        }
+        incident.path("shared")
+                .forEach(field -> lines.add(ChangesText.share(field, "other calls")));
+        JsonNode release = incident.path("release");
+        if (release.isObject()) {
+            lines.add(
+                    "release: %s at %s"
+                            .formatted(
+                                    release.path("version").asText(),
+                                    time(release.path("startUnixMs"), terminal)));
+        }
+        incident.path("consequences").forEach(text -> lines.add("therefore: " + text.asText()));
+        if (incident.path("example").isObject()) {
+            lines.add("example: trace " + incident.at("/example/traceID").asText());
+        }
+        return lines;
+    }
+
+    private static String time(JsonNode unixMillis, Terminal terminal) {
+        return Times.seconds(unixMillis.asLong() * 1_000_000, terminal.zone());
+    }
+}
