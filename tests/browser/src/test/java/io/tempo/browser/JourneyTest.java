@@ -15,7 +15,7 @@ import java.nio.file.Path;
 @ExtendWith(ShopInBrowser.class)
 class JourneyTest {
 
-    private static final String MARKUP = "<img src=x onerror=alert(1)> & <b>bold</b>";
+    private static final String MARKUP = "<img src=x onerror=alert()> & <b>bold</b>";
 
     private static final String OPTION = "#query >>> .cm-tooltip li";
 

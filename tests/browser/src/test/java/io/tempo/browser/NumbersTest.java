@@ -202,17 +202,14 @@ class NumbersTest {
                                                     name.equals(s.span().getName())
                                                             || name.equals(
                                                                     s.value("server.address"))));
-                    LongSummaryStatistics starts =
+                    LongSummaryStatistics ends =
                             spans.stream()
-                                    .mapToLong(s -> s.span().getStartTimeUnixNano())
+                                    .mapToLong(s -> s.span().getEndTimeUnixNano())
                                     .summaryStatistics();
                     assertThat(browser.see(".error-groups > li:has(.examples a)", title).getText())
                             .containsPattern("\\b" + spans.size() + " (failed|of unknown effect)")
                             .containsSubsequence(
-                                    "First",
-                                    clock(starts.getMin()),
-                                    "Last",
-                                    clock(starts.getMax()));
+                                    "First", clock(ends.getMin()), "Last", clock(ends.getMax()));
                     browser.click(".error-groups h2 a", title);
                     seeSpans(browser, spans);
                     browser.back();
