@@ -14,6 +14,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,9 +28,14 @@ final class HeadlessBrowser implements AutoCloseable {
 
     private static final Pattern STARTED = Pattern.compile("started successfully on port (\\d+)");
 
-    /** Runs before the scripts of each page. */
+    /**
+     * Runs before the scripts of each page. What a page asks after a long timer is a refresh or a
+     * retry, so these do not run.
+     */
     private static final String RECORD =
             """
+            Date.now = (now => () => now() - %d)(Date.now);
+            window.setTimeout = (set => (task, millis) => (millis >= 1000 ? 0 : set(task, millis)))(setTimeout);
             window.exchanges = [];
             window.fetch = (fetch => (address, options) => {
               const one = { uri: new URL(address, location).href, began: performance.now(), status: 0, body: '' };
@@ -53,7 +59,8 @@ final class HeadlessBrowser implements AutoCloseable {
             """
             const pause = () => new Promise((done) => setTimeout(done, 100));
             return (async () => {
-              for (let quiet = 0, known = 0; quiet < 15; known = exchanges.length, await pause()) {
+              for (let quiet = 0, known = 0; quiet < 15; known = exchanges.length) {
+                await pause();
                 quiet = exchanges.length === known && exchanges.every(({ ended }) => ended) ? quiet + 1 : 0;
               }
               return exchanges.splice(0).filter(({ aborted }) => !aborted);
@@ -84,9 +91,10 @@ final class HeadlessBrowser implements AutoCloseable {
     /**
      * Starts the browser.
      *
+     * @param lag how far the clock of pages is behind
      * @throws IOException if Chromium or chromedriver is not on the path
      */
-    HeadlessBrowser() throws IOException, InterruptedException {
+    HeadlessBrowser(Duration lag) throws IOException, InterruptedException {
         String program =
                 find("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome");
         driver =
@@ -120,7 +128,7 @@ final class HeadlessBrowser implements AutoCloseable {
                             "cmd",
                             "Page.addScriptToEvaluateOnNewDocument",
                             "params",
-                            Map.of("source", RECORD)));
+                            Map.of("source", RECORD.formatted(lag.toMillis()))));
         } catch (IOException | InterruptedException e) {
             close();
             throw e;

@@ -4,7 +4,9 @@ import io.tempo.benchmarks.HeadlessBrowser.Exchange;
 
 import java.io.IOException;
 import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -30,9 +32,12 @@ record MarketPages(
             List.of("Search", "Errors", "Changes", "Explore", "Map");
     private static final String WHO_IS_HIT = "Who is hit";
 
+    /** Ranges end now, as far as pages know, and yet all their roots have arrived. */
+    private static final Duration LAG = Duration.ofSeconds(LiveIncident.EXPORT_SECONDS);
+
     /** Opens each page on the last few seconds, so that the server's code is compiled. */
     void warmUp() throws IOException, InterruptedException {
-        try (HeadlessBrowser browser = new HeadlessBrowser()) {
+        try (HeadlessBrowser browser = new HeadlessBrowser(LAG)) {
             for (String page : PAGES) {
                 open(browser, page, MarketFilter.NONE, MarketQuestions.STEP);
             }
@@ -45,7 +50,7 @@ record MarketPages(
     int measure(long seconds) throws IOException, InterruptedException {
         int faults = 0;
         System.out.printf("%-32s      s    CPU  requests%n", "");
-        try (HeadlessBrowser browser = new HeadlessBrowser()) {
+        try (HeadlessBrowser browser = new HeadlessBrowser(LAG)) {
             for (MarketFilter filter : MarketFilter.values()) {
                 for (String page : PAGES) {
                     double cpu = cpuSeconds.getAsDouble();
@@ -62,21 +67,17 @@ record MarketPages(
         return faults;
     }
 
-    /** The range ends with the last second whose roots have all arrived, so no two are the same. */
     private List<Exchange> open(
             HeadlessBrowser browser, String page, MarketFilter filter, long seconds)
             throws IOException, InterruptedException {
         long now = Instant.now().getEpochSecond();
         sender.awaitSent(now);
-        long end = now - LiveIncident.EXPORT_SECONDS;
-        String range = ServerApi.question(filter.query, Math.max(firstSecond, end - seconds), end);
-        return browser.open(
-                api.address(
-                        "/ui/?tenant=%s&p=%s&%s"
-                                .formatted(
-                                        DaysOfTraces.TENANT,
-                                        page.toLowerCase(Locale.ROOT),
-                                        range)));
+        long since = Math.min(seconds, now - LAG.toSeconds() - firstSecond);
+        String view =
+                "?tenant=%s&p=%s&since=%ds"
+                        .formatted(DaysOfTraces.TENANT, page.toLowerCase(Locale.ROOT), since);
+        String query = URLEncoder.encode(filter.query, StandardCharsets.UTF_8);
+        return browser.open(api.address("/ui/" + view + (query.isEmpty() ? "" : "&q=" + query)));
     }
 
     private int report(String page, MarketFilter filter, List<Exchange> asked, double cpuBefore) {
@@ -107,7 +108,7 @@ record MarketPages(
                                             URLDecoder.decode(
                                                     one.uri()
                                                             .toString()
-                                                            .replaceFirst(".*?/api/", ""),
+                                                            .replaceFirst("^.*?//[^/]*", ""),
                                                     StandardCharsets.UTF_8)));
         }
         return faults;

@@ -103,7 +103,8 @@ public final class Operations {
         return new StringColumn(ids, names.strings());
     }
 
-    private int idOf(int span) {
+    /** The same for the spans of one operation. */
+    public int idOf(int span) {
         if (kinds[span] != SpanKind.SERVER.code()) {
             int statement = statements.applyAsInt(span);
             return statement != NONE ? statement : maskedNames.applyAsInt(sentNames[span]);

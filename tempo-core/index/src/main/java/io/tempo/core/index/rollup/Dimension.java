@@ -23,6 +23,7 @@ record Dimension(Type type, FieldExpression expression, String text) {
     static final Dimension STATUS = of(Type.CODE, "status");
     static final Dimension OUTCOME = of(Type.TEXT, "span:outcome");
     static final Dimension FULL_SERVICE = of(Type.TEXT, "span:service");
+    static final Dimension OPERATION = of(Type.TEXT, "span:operation");
     static final Dimension ROOT = of(Type.CONDITION, "nestedSetParent < 0");
 
     /** What the value of a dimension is. */

@@ -62,7 +62,7 @@ enum View {
                     KIND,
                     ROOT,
                     NAME,
-                    Dimension.of(Dimension.Type.TEXT, "span:operation"),
+                    Dimension.OPERATION,
                     Dimension.of(Dimension.Type.TEXT, "resource.service.version")));
 
     static final int ROOTS = 0;

@@ -7,6 +7,7 @@ import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.rows.Filters;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.names.Operations;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -32,6 +33,9 @@ final class ViewBuilder {
 
     /** Larger durations are rounded as doubles, possibly into another power of two. */
     private static final long EXACT_NANOS = 1L << 53;
+
+    /** Odd, so that products with it differ as their factors do. */
+    private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
     private final View view;
     private final List<Dimension> dimensions;
@@ -62,6 +66,10 @@ final class ViewBuilder {
                             view == View.OPERATIONS
                                     ? new Periods((2 + tier) * tierBytes, maxShortCells)
                                     : null));
+        }
+        if (view == View.OPERATIONS) {
+            // Naming all statements would take longer than everything else in this view.
+            tiers.get(View.INNER).drop(Dimension.OPERATION);
         }
     }
 
@@ -107,6 +115,9 @@ final class ViewBuilder {
         /** The spans that meet the view's one dimension that is no field; none if it has none. */
         private Bits meeting;
 
+        /** Names single spans, where the engine would name all. Null in other views. */
+        private final Operations operations;
+
         private int trace = -1;
         private TraceId traceId;
         private long priority;
@@ -121,6 +132,7 @@ final class ViewBuilder {
                                     ? NumberField.SPAN_DURATION
                                     : NumberField.TRACE_DURATION);
             this.firstSpan = table.traceSpanStart();
+            this.operations = view == View.OPERATIONS ? new Operations(table) : null;
             this.meeting = Bits.none(table.spanCount());
             dimensions.stream()
                     .filter(dimension -> !(dimension.expression() instanceof Field))
@@ -172,11 +184,15 @@ final class ViewBuilder {
         private int fill(TierBuilder tier, Bits spans, int from) throws IOException {
             List<Field> fields = new ArrayList<>();
             for (Dimension dimension : dimensions) {
-                if (tier.has(dimension) && dimension.expression() instanceof Field field) {
+                if (tier.has(dimension)
+                        && !dimension.equals(Dimension.OPERATION)
+                        && dimension.expression() instanceof Field field) {
                     fields.add(field);
                 }
             }
             GroupIds ids = new GroupIds(evaluation, fields);
+            boolean byOperation = operations != null && tier.has(Dimension.OPERATION);
+            Map<Long, Integer> withOperation = new HashMap<>();
             // The group plus one, by the id times two, plus one if the span is in `meeting`.
             int[] known = new int[64];
             int[] batch = new int[GroupIds.MAX_SPANS];
@@ -185,8 +201,15 @@ final class ViewBuilder {
                     count > 0;
                     count = spans.list(batch[count - 1] + 1, batch)) {
                 ids.load(batch, count, numbers);
-                if (known.length < 2 * ids.size()) {
-                    known = Arrays.copyOf(known, 4 * ids.size());
+                for (int i = 0; byOperation && i < count; i++) {
+                    long pair = (long) numbers[i] << Integer.SIZE | operations.idOf(batch[i]);
+                    // The hash of a Long folds its halves, which here grow together.
+                    numbers[i] =
+                            withOperation.computeIfAbsent(pair * SPREAD, _ -> withOperation.size());
+                }
+                int size = Math.max(ids.size(), withOperation.size());
+                if (known.length < 2 * size) {
+                    known = Arrays.copyOf(known, 4 * size);
                 }
                 for (int i = 0; i < count; i++) {
                     int span = batch[i];
@@ -250,6 +273,9 @@ final class ViewBuilder {
         }
 
         private String text(Dimension dimension, int span) {
+            if (dimension.equals(Dimension.OPERATION)) {
+                return operations.of(span);
+            }
             Value value = evaluation.value((Field) dimension.expression(), span);
             return value.isNil() ? null : value.toAnyValue().getStringValue();
         }

@@ -135,7 +135,7 @@ class RollupTest {
         assertThat(blocks.compare(file, "{ name != \"SELECT\" } | rate()", axis)).isZero();
         for (String query :
                 List.of(
-                        "{ } | rate() by (span:service, span:operation, span:outcome)",
+                        REQUESTS + " | rate() by (span:service, span:operation, span:outcome)",
                         "{ } | avg_over_time(duration) by (resource.service.version)",
                         "{ kind = client } | rate() by (name)",
                         "{ span:service = \"cart\" && name = \"SELECT\" } | rate()")) {
