@@ -66,14 +66,12 @@ final class WholeTraceProperties {
     /** Rollups answer these, and count the parts of split traces. */
     private static final List<String> OF_ROLLUPS =
             List.of(
-                    "{ kind = client && span:childCount = 0 } | histogram_over_time(duration) by"
-                            + " (status)",
-                    "{ parent.resource.service.name != resource.service.name } | rate() by"
-                            + " (parent.resource.service.name, status)",
-                    "{ kind = client && span:childCount = 0 } | count_over_time() by"
-                            + " (resource.service.name, status)",
-                    "{ kind = client && span:childCount = 0 } | quantile_over_time(duration, 0.5)"
-                            + " by (resource.service.name, status)");
+                    "{ span:callTarget != \"\" } | histogram_over_time(duration) by"
+                        + " (span:callOutcome)",
+                    "{ span:callTarget != \"\" } | rate() by (span:parentService, span:service)",
+                    "{ nestedSetParent < 0 } | count_over_time() by (span:service, span:operation)",
+                    "{ span:callTarget != \"\" } | quantile_over_time(duration, 0.5) by"
+                        + " (span:callTarget)");
 
     @Property(tries = 16, shrinking = ShrinkingMode.OFF)
     void whereverThePartsAre(@ForAll long seed, @ForAll boolean inCluster) throws Exception {

@@ -231,6 +231,28 @@ final class IndexStoreTest {
     }
 
     @Test
+    void filesOfAnEarlierVersionAreNotReadAndAreMadeAgain() throws IOException {
+        BlockMeta small = block(1, 10);
+        BlockMeta large = block(2, 1000, 2000);
+        List<IndexEntry> files = List.of(index(small), index(large), day(small, large));
+        for (IndexEntry file : files) {
+            byte[] bytes = objects.get(file.key());
+            bytes[bytes.length - 8] = 1;
+            objects.put(file.key(), bytes);
+        }
+        IndexStore upgraded = new IndexStore(blocks, 1 << 20);
+
+        assertThatThrownBy(() -> upgraded.open(files.getFirst()))
+                .hasMessageContaining("has version 1");
+        IndexCatalog found = upgraded.survey(TENANT);
+        assertThat(found.hasBlockIndex(large.blockId())).isFalse();
+        assertThat(found.dayFiles().getFirst().blocks()).isEmpty();
+
+        upgraded.writeDayFile(TENANT, DAY, List.of(small), MEMORY, () -> false);
+        assertThat(upgraded.survey(TENANT).hasBlockIndex(small.blockId())).isFalse();
+    }
+
+    @Test
     void cancelledWorkLeavesNoFile() throws IOException {
         BlockMeta meta = block(1, 10);
         assertThatThrownBy(() -> indexes.writeBlockIndex(meta, MEMORY, () -> true))

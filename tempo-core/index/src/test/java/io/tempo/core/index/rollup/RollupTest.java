@@ -17,8 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.function.IntFunction;
 
 /** Which queries rollups answer, and what they leave out. */
@@ -141,6 +143,22 @@ class RollupTest {
                         "{ span:service = \"cart\" && name = \"SELECT\" } | rate()")) {
             assertThat(blocks.compare(file, query, axis)).as(query).isOne();
         }
+    }
+
+    @Test
+    void aLargeBlockHasEnoughExemplarsForMinutes() throws IOException {
+        Random random = new Random(1);
+        byte[] padding = new byte[2000];
+        TestSpans spans = new TestSpans();
+        for (int trace = 1; trace <= 1000; trace++) {
+            random.nextBytes(padding);
+            spans.begin(trace, 1, 0).name("GET").time(MIDNIGHT + trace * SECOND / 4, 5);
+            spans.attribute("padding", HexFormat.of().formatHex(padding)).end();
+        }
+        TimeAxis axis = TimeAxis.range(MIDNIGHT, MIDNIGHT + 900 * SECOND, 10 * SECOND);
+        String query = "{ nestedSetParent < 0 && span:operation = \"GET\" } | rate()";
+
+        assertThat(blocks.compare(index(spans.columns()), query, axis)).isOne();
     }
 
     @Test
