@@ -134,6 +134,20 @@ final class FlatTableProperties {
     }
 
     @Example
+    void leaveToScansAnOperationThatIsNamedByTheSpansBelowIt() throws IOException {
+        for (String name : List.of("GET /cart", "GET")) {
+            TestSpans spans = new TestSpans();
+            spans.begin(1, 1, 0).name(name).kind(TestSpans.SERVER).time(START + 1, 5).end();
+            spans.begin(1, 2, 1).name("handler").kind(1).time(START + 2, 1);
+            spans.attribute("http.route", "/cart").end();
+            write(spans.columns(), 1 << 30);
+
+            assertThat(compare("{ kind = server } | rate() by (span:operation)", AXIS))
+                    .isEqualTo(name.contains("/"));
+        }
+    }
+
+    @Example
     void takeAttributesWithManyValuesFromTheBlock() throws IOException {
         write(spans(new Random(1), 500), 1 << 30);
         assertThat(
