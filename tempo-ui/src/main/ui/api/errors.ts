@@ -2,7 +2,7 @@ import type { Range } from '../state/range';
 import { askJson } from './client';
 import { stepOf } from './metrics';
 
-/** How many of the matching traces the server has read. If it took a sample, all counts are estimates. */
+/** How many of the matching traces the server has read. The total is an estimate if it took a sample. */
 export interface Sample {
   traces: number;
   total: number;
@@ -39,6 +39,8 @@ export interface ErrorGroup {
   background: number;
   /** Whether it has only those, or stands for the refusals without a route. */
   noise: boolean;
+  /** Whether its numbers of requests come from a sample. */
+  estimated: boolean;
   /** Against the time before. */
   trend: 'new' | 'growing' | '';
   /** Requests in each step. */
@@ -48,7 +50,7 @@ export interface ErrorGroup {
   /** Selects its spans. */
   query: string;
   roots: { service: string; operation: string; requests: number }[];
-  examples: (Example & { startUnixMs: number })[];
+  examples: (Example & { startUnixMs: number; message: string })[];
 }
 
 /** The response of `/api/errors`. */
@@ -62,7 +64,8 @@ export interface ErrorGroups {
   backgroundTraces: number;
   /** Those that are in no group because the span in which their error began has not arrived. */
   incompleteRequests: number;
-  sample: Sample;
+  /** Whether some of these figures come from a sample. */
+  estimated: boolean;
   omittedGroups: number;
   warnings: string[];
   /** New and growing ones first, then those that fail requests; noise last. */
@@ -71,6 +74,7 @@ export interface ErrorGroups {
 
 /** The response of `/api/errors/{id}`: who is hit by the errors of a group. */
 export interface Impact {
+  group: ErrorGroup;
   text: string;
   warnings: string[];
   fields: {

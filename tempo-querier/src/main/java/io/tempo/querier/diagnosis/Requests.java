@@ -27,6 +27,7 @@ public final class Requests {
     private final Population population;
     private final Table<Integer, Integer, double[]> cells = TreeBasedTable.create();
     private Count total = Count.NONE;
+    private boolean lacksRoots;
 
     private Requests(Population population) {
         this.population = population;
@@ -62,20 +63,23 @@ public final class Requests {
                         stratum -> stratum.kind() == Kind.DOUBTFUL ? DOUBTFUL_MEMBERS : 0,
                         Sample.Request.of(population.selection(), DetailsHint.ERRORS));
 
-        for (Sample.Drawn drawn : sample.strata()) {
-            List<TraceMatch> judged =
-                    sample.settled(drawn).stream()
-                            .map(Member::trace)
-                            .map(sample.found()::get)
+        for (Sample.Drawn all : sample.strata()) {
+            Sample.Drawn drawn = sample.settled(all);
+            List<Member> tops =
+                    drawn.members().stream()
+                            .filter(
+                                    member ->
+                                            isRequestOf(
+                                                    drawn.stratum(),
+                                                    sample.found().get(member.trace())))
                             .toList();
-            long tops =
-                    judged.stream().filter(trace -> isRequestOf(drawn.stratum(), trace)).count();
-            if (tops > 0) {
+            if (!tops.isEmpty()) {
                 add(
                         drawn.stratum(),
                         drawn.tally(),
-                        (double) tops / judged.size(),
-                        tops == judged.size() || drawn.isComplete());
+                        tops.stream().mapToDouble(drawn::weight).sum()
+                                / (double) drawn.tally().count(),
+                        tops.size() == drawn.members().size() || drawn.isComplete());
             }
         }
     }
@@ -93,6 +97,7 @@ public final class Requests {
 
     private void add(Stratum stratum, Tally tally, double share, boolean isExact) {
         double weight = share * stratum.adjustedCount();
+        lacksRoots |= stratum.kind() == Kind.DOUBTFUL && !hasRoot(stratum);
         tally.cells()
                 .forEach(
                         (step, bin, count) ->
@@ -109,6 +114,7 @@ public final class Requests {
         CensusPlan plan = population.census().plan();
         long second = Figures.unixMillis(request.getStartTimeUnixNano()) / 1000;
         if (!request.getBackground() && plan.covers(second)) {
+            lacksRoots |= !request.getName().isEmpty();
             add(
                     plan.stepOf(second),
                     Cells.binOf(request.getDurationNanos()),
@@ -142,6 +148,7 @@ public final class Requests {
                 total.rounded(),
                 failed.rounded(),
                 withErrors.rounded(),
+                lacksRoots,
                 List.copyOf(Maps.filterValues(figures, Count::isEstimate).keySet()),
                 1000 * plan.startSecond(),
                 1000 * plan.stepSeconds(),

@@ -45,7 +45,7 @@ final class NewBlocksTest {
         try (IndexKit.Server server = kit(where).server()) {
             Map<String, String> steps =
                     Map.of(
-                            "{ name = `pay` } | rate() by (status)",
+                            "{ name = `pay` && duration > 0 } | rate() by (status)",
                             "answered from the flat table",
                             "{ span.order = `o-77` } | max_over_time(duration)",
                             "narrowed by span.order",

@@ -75,16 +75,17 @@ class IncidentsTest {
         browser.click("nav a", "Errors");
         browser.see(".error-groups > li:first-child", "The bank did not answer");
         browser.see(".error-groups > li:nth-child(2)", "order_lines_qty_positive");
-        browser.click(".error-groups > li:nth-child(2) button", "Who is hit");
+        browser.click(".error-groups > li:nth-child(2) h2 button", "");
+        browser.see(".error-details .stack", "order_lines_qty_positive");
         browser.see(".impact .verdict", "all POST /checkout");
         browser.see(".impact .verdict", "globex 100%");
 
         browser.checkAccessibility();
         browser.click(".impact a", "globex");
-        browser.see(".found .cause", "INSERT order_lines");
+        browser.see(".found .cause", "INSERT INTO order_lines");
         browser.back();
         browser.click(".impact a", "What else differs");
-        browser.see(FIRST_FINDING, "orders INSERT order_lines");
+        browser.see(FIRST_FINDING, "orders INSERT INTO order_lines");
         browser.see(".differences tbody tr:first-child", "qty=0");
     }
 
@@ -92,7 +93,8 @@ class IncidentsTest {
     void handledErrorsDoNotLookLikeFailures(Browser browser) {
         browser.open(lastHour);
         browser.click("nav a", "Errors");
-        browser.click(".error-groups > .handled h2 a", "HTTP 404 from coupons.example");
+        browser.click(".error-groups > .handled h2 button", "HTTP 404 from coupons.example");
+        browser.click(".error-details dd a", "traces");
         browser.click(".found .badge.handled", "1 handled error");
         browser.see("main > .cause.handled", "HTTP 404 from coupons.example");
         assertThat(browser.count(".badge:not(.handled)")).isZero();
@@ -106,12 +108,11 @@ class IncidentsTest {
         browser.click(".groups thead button", "Change");
         browser.see(".groups tbody tr:first-child", "cart");
         browser.click(".groups tbody tr:first-child .worse", "→");
-        browser.see(
-                FIRST_FINDING, "FROM prices WHERE product_id = ? to postgresql cart-db/cart: 1 →");
+        browser.see(FIRST_FINDING, "cart SELECT cents FROM prices WHERE product_id = ? to");
         browser.see(FIRST_CARD + " caption b", "service.version");
         browser.see(FIRST_CARD + " tbody tr:first-child", "2.5.0");
 
-        browser.click(".views a", "Two versions");
+        browser.click(".against option", "another version");
         browser.see(".selection option:checked", "2.4.4");
         browser.see(
                 FIRST_FINDING, "FROM prices WHERE product_id = ? to postgresql cart-db/cart: 1 →");
@@ -123,11 +124,11 @@ class IncidentsTest {
     void theSlowestProductPagesAreThoseOfOneProduct(Browser browser) {
         browser.open(lastHour);
         browser.enter("#query", "http.route=/products/{id}");
-        browser.see(".builder .chip", "http.route");
+        browser.see("#query", "http.route");
         browser.click("nav a", "Changes");
-        browser.click(".views a", "Selection and rest");
+        browser.click(".against option", "the rest");
         browser.click(".selection button", "Slowest 5%");
-        browser.see(FIRST_FINDING, "inventory SELECT stock_movements");
+        browser.see(FIRST_FINDING, "inventory SELECT sum(amount) FROM stock_movements");
         browser.see(FIRST_CARD + " tbody tr:first-child", "/7");
         browser.size(320, 640);
         try {

@@ -15,16 +15,16 @@ class SearchTest {
     @Test
     void aPartOfThePictureIsSelectedWithKeys(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?limit=20"));
-        browser.see(".summary", "20 traces, the newest of 40");
+        browser.see(".summary", "of 40 requests · the newest 20 traces");
         browser.type(PICTURE, Keys.chord(Keys.CONTROL, "a"));
-        browser.see(".selected", "40 traces");
+        browser.see(".selected", "40 requests");
         browser.type(PICTURE, Keys.chord(Keys.SHIFT, Keys.ARROW_DOWN, Keys.ARROW_DOWN));
         browser.press(Keys.ENTER, Keys.TAB, Keys.ENTER);
-        browser.see("#query", "{ trace:duration <= ");
+        browser.see("#query", "{ nestedSetParent < 0 && duration <= ");
         browser.see(".range option:checked", "–");
 
         browser.back();
-        browser.see(".summary", "20 traces, the newest of 40");
+        browser.see(".summary", "of 40 requests · the newest 20 traces");
         browser.type(PICTURE, Keys.chord(Keys.CONTROL, "a"));
         browser.press(Keys.ENTER, Keys.ENTER);
         browser.see(".selection", "Compare");
@@ -34,9 +34,9 @@ class SearchTest {
     void showMoreAddsTheNextPageOfTwoWeeks(Browser browser, RunningTempo tempo) {
         // ExploreTest adds older traces to the shared server.
         browser.open(tempo.address("/ui/?limit=15&since=14d&q=%7B%20name%20!=%20%22Brew%22%20%7D"));
-        browser.see(".summary", "15 traces, the newest of 40");
+        browser.see(".summary", "of 40 requests · the newest 15 traces");
         browser.click(".more button", "Show more");
-        browser.see(".summary b", "40 traces");
+        browser.see(".summary", "40 traces");
 
         browser.open(tempo.address("/ui/?since=14d&q=%7B%7D%20%7C%20count_over_time()"));
         browser.see(".measured", "count_over_time()");
@@ -83,8 +83,8 @@ class SearchTest {
         browser.see("#query", "");
         browser.press("/");
         browser.press("http.response.status_code=503", Keys.ENTER);
-        browser.see(".builder .chip", "span.http.response.status_code = 503");
-        browser.see(".matches", "POST /v2/charges");
+        browser.see("#query", "span.http.response.status_code = 503");
+        browser.see(".found .cause", "POST /v2/charges");
     }
 
     @Test
@@ -95,7 +95,7 @@ class SearchTest {
         browser.type(".builder [name=field]", "http.response.status_code");
         browser.type(".builder [name=value]", "\"503\"", Keys.ENTER);
         browser.click(".nothing .correction a", "http.response.status_code = 503");
-        browser.see(".matches", "POST /v2/charges");
+        browser.see(".found .cause", "POST /v2/charges");
         browser.enter("#query", "{ service.name = stock }");
         browser.click(".correction button", "{ resource.service.name = \"stock\" }");
         browser.see(".matches", "Reserve items");
@@ -107,10 +107,10 @@ class SearchTest {
         browser.enter("#query", "http.status_code=503");
         browser.see(".nothing", "No span of this time has the attribute http.status_code");
         browser.click(".nothing .correction a", "span.http.response.status_code = 503");
-        browser.see(".matches", "POST /v2/charges");
+        browser.see(".found .cause", "POST /v2/charges");
         browser.enter("#query", "service=stock http.response.status_code=503");
         browser.click(".nothing .correction a", "} && {");
-        browser.see(".matches", "POST /v2/charges");
+        browser.see(".found .cause", "POST /v2/charges");
     }
 
     @Test
