@@ -159,11 +159,12 @@ final class PageCheck {
         planted.add(Marketplace.SERVICE);
         // What fills a third of the baseline may count as usual.
         long baselineStart = Long.parseLong(parameters.get("baselineStart"));
-        boolean isClear = filter != MarketFilter.MERCHANT && market.hasIncidentAt(start)
-                && !market.hasIncidentAt(start - (start - baselineStart) / 3);
+        boolean isClear =
+                filter != MarketFilter.MERCHANT
+                        && market.hasIncidentAt(start)
+                        && !market.hasIncidentAt(start - (start - baselineStart) / 3);
         require(
-                planted.containsAll(blamed)
-                        && !(isClear && blamed.isEmpty()),
+                planted.containsAll(blamed) && !(isClear && blamed.isEmpty()),
                 "expected findings in some of " + planted + ", got " + blamed);
     }
 

@@ -67,11 +67,11 @@ final class WholeTraceProperties {
     private static final List<String> OF_ROLLUPS =
             List.of(
                     "{ span:callTarget != \"\" } | histogram_over_time(duration) by"
-                        + " (span:callOutcome)",
+                            + " (span:callOutcome)",
                     "{ span:callTarget != \"\" } | rate() by (span:parentService, span:service)",
                     "{ nestedSetParent < 0 } | count_over_time() by (span:service, span:operation)",
                     "{ span:callTarget != \"\" } | quantile_over_time(duration, 0.5) by"
-                        + " (span:callTarget)");
+                            + " (span:callTarget)");
 
     @Property(tries = 16, shrinking = ShrinkingMode.OFF)
     void whereverThePartsAre(@ForAll long seed, @ForAll boolean inCluster) throws Exception {
