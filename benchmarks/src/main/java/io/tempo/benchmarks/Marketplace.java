@@ -174,6 +174,10 @@ final class Marketplace {
         return truths.get(filter);
     }
 
+    boolean hasIncidentAt(long unixSeconds) {
+        return isIncident.test(unixSeconds - firstSecond);
+    }
+
     boolean hasBacklog() {
         return troubles.backlog;
     }
