@@ -301,12 +301,7 @@ class DiagnosisTest {
                         tool("get-changes"),
                         tool("get-service-map"),
                         tool("get-incidents"))) {
-            System.out.println(
-                    "SHORT "
-                            + answer.toString().length()
-                            + " "
-                            + answer.toString()
-                                    .substring(0, Math.min(1700, answer.toString().length())));
+
             assertThat(answer.toString()).hasSizeLessThan(6500);
         }
     }

@@ -141,7 +141,7 @@ public final class ShortForm {
         if (!Double.isFinite(value)) {
             return number;
         }
-        return Math.abs(value) >= 1000 && Math.abs(value) < 1e18
+        return (Math.abs(value) >= 1000 || value == Math.rint(value)) && Math.abs(value) < 1e18
                 ? JSON.numberNode(Math.round(value))
                 : JSON.numberNode(new BigDecimal(value, DIGITS).doubleValue());
     }
