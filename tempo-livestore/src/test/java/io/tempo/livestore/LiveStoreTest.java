@@ -45,6 +45,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 class LiveStoreTest {
 
@@ -391,6 +392,30 @@ class LiveStoreTest {
 
         BlockMeta block = kit.list.blocks(TENANT).live().getFirst();
         assertThat(new IndexStore(kit.backend, 0).verifiedEarlyIndex(block)).as("%s", block).isPresent();
+    }
+
+    @Test
+    void anIndexThatWasSkippedForLackOfMemoryIsMadeLater() throws Exception {
+        kit.settings = kit.settings(50 << 20, 0, 256 << 20);
+        kit.start();
+        LoadShape load = new LoadShape(1);
+        for (int request = 0; request < 60; request++) {
+            kit.push(load.request(request, kit.clock.millis() * 1_000_000));
+        }
+        kit.store.memory().add(230 << 20);
+        kit.pass(Duration.ofMinutes(1));
+        assertThat(kit.parts()).isEqualTo("B");
+        assertThat(localIndexes()).isZero();
+
+        kit.store.memory().add(-230 << 20);
+        kit.pass(Duration.ofSeconds(1));
+        assertThat(localIndexes()).isOne();
+    }
+
+    private long localIndexes() throws IOException {
+        try (Stream<Path> files = Files.walk(kit.directory)) {
+            return files.filter(file -> file.endsWith("spans.idx")).count();
+        }
     }
 
     @Test

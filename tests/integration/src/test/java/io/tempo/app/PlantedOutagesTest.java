@@ -28,7 +28,8 @@ import java.util.stream.IntStream;
 
 /**
  * Plants outages of random size, time, service and kind of trace id beside a frequent error, in
- * more data than a sample reads. Errors, Changes and the map must show each, and nothing else.
+ * more data than a sample reads, and of which a quarter is split between blocks. Errors, Changes
+ * and the map must show each, and nothing else.
  */
 class PlantedOutagesTest {
 
@@ -44,6 +45,9 @@ class PlantedOutagesTest {
     private final long start = Instant.now().getEpochSecond() - 2 * HOUR;
     private final ExportTraceServiceRequest.Builder request =
             ExportTraceServiceRequest.newBuilder();
+
+    /** Answers that are sent after the blocks of their calls were cut. */
+    private final ExportTraceServiceRequest.Builder late = ExportTraceServiceRequest.newBuilder();
 
     private enum Ids {
         RANDOM,
@@ -68,7 +72,8 @@ class PlantedOutagesTest {
         try (TestTempo tempo =
                         TestTempo.start(
                                 data,
-                                "live_store: {max_block_bytes: 8000000}",
+                                "live_store: {max_block_bytes: 8000000, max_trace_idle: 1ms,"
+                                    + " max_trace_live: 1ms}",
                                 "overrides: {defaults: {ingestion: {rate_limit_bytes: 500000000,"
                                     + " burst_size_bytes: 500000000, max_traces_per_user: 0}}}");
                 TempoClient client = tempo.client()) {
@@ -85,10 +90,16 @@ class PlantedOutagesTest {
                         fails ? new Service(ALWAYS_FAILING, Ids.RANDOM) : service,
                         start - HOUR + 2L * HOUR * i / REQUESTS,
                         fails);
+                if (random.nextInt(4) == 0) {
+                    int answer = request.getResourceSpansCount() - 1;
+                    late.addResourceSpans(request.getResourceSpans(answer));
+                    request.removeResourceSpans(answer);
+                }
                 if ((i + 1) % BATCH == 0) {
                     send(tempo);
                 }
             }
+            tempo.send(TempoClient.OTLP, late.build().toByteArray());
             failures.put(ALWAYS_FAILING, REQUESTS / 6);
             assertShown(client, failures);
 
