@@ -34,7 +34,7 @@ final class HeadlessBrowser implements AutoCloseable {
      */
     private static final String RECORD =
             """
-            Date.now = (now => () => now() - %d)(Date.now);
+            Date.now = (now => () => now() - LAG_MILLIS)(Date.now);
             window.setTimeout = (set => (task, millis) => (millis >= 1000 ? 0 : set(task, millis)))(setTimeout);
             window.exchanges = [];
             window.fetch = (fetch => (address, options) => {
@@ -128,7 +128,9 @@ final class HeadlessBrowser implements AutoCloseable {
                             "cmd",
                             "Page.addScriptToEvaluateOnNewDocument",
                             "params",
-                            Map.of("source", RECORD.formatted(lag.toMillis()))));
+                            Map.of(
+                                    "source",
+                                    RECORD.replace("LAG_MILLIS", String.valueOf(lag.toMillis())))));
         } catch (IOException | InterruptedException e) {
             close();
             throw e;

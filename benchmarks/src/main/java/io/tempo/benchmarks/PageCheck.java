@@ -139,7 +139,7 @@ final class PageCheck {
             String service = group.path("service").asText();
             failed.merge(service, group.path("failed").asDouble(), Double::sum);
             if (isEstimate(group)
-                    || answer.at("/sample/sampled").asBoolean() && !group.has("estimated")) {
+                    || (answer.at("/sample/sampled").asBoolean() && !group.has("estimated"))) {
                 estimated.add(service);
             }
         }
