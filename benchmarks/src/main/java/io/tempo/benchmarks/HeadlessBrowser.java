@@ -36,6 +36,7 @@ final class HeadlessBrowser implements AutoCloseable {
             """
             Date.now = (now => () => now() - LAG_MILLIS)(Date.now);
             window.setTimeout = (set => (task, millis) => (millis >= 1000 ? 0 : set(task, millis)))(setTimeout);
+            window.setInterval = () => 0;
             window.exchanges = [];
             window.fetch = (fetch => (address, options) => {
               const one = { uri: new URL(address, location).href, began: performance.now(), status: 0, body: '' };
@@ -69,7 +70,7 @@ final class HeadlessBrowser implements AutoCloseable {
 
     private static final String CLICK =
             """
-            const button = [...document.querySelectorAll('button')].find((one) => one.textContent.trim() === arguments[0]);
+            const button = document.querySelector(arguments[0]);
             button?.click();
             return button !== undefined;
             """;
@@ -174,9 +175,11 @@ final class HeadlessBrowser implements AutoCloseable {
         return await();
     }
 
-    /** Likewise for the first button with a text; no exchanges if the page has none. */
-    List<Exchange> click(String text) throws IOException, InterruptedException {
-        return run(CLICK, text).asBoolean() ? await() : List.of();
+    /**
+     * Likewise for the first button that a CSS selector finds; no exchanges if the page has none.
+     */
+    List<Exchange> click(String selector) throws IOException, InterruptedException {
+        return run(CLICK, selector).asBoolean() ? await() : List.of();
     }
 
     /** Leaves the page, which might go on asking. */

@@ -57,7 +57,7 @@ record MarketPages(
                     faults += report(page, filter, open(browser, page, filter, seconds), cpu);
                     if (page.equals("Errors")) {
                         cpu = cpuSeconds.getAsDouble();
-                        List<Exchange> asked = browser.click(WHO_IS_HIT);
+                        List<Exchange> asked = browser.click(".error-groups button[aria-expanded]");
                         faults += asked.isEmpty() ? 0 : report(WHO_IS_HIT, filter, asked, cpu);
                     }
                     browser.leave();
