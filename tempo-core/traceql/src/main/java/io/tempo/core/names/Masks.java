@@ -32,6 +32,13 @@ public final class Masks {
     private static final Pattern TIME =
             Pattern.compile("\\d{4}-\\d\\d-\\d\\d[T ]\\d\\d:[\\d:.]++(?:Z|[+-][\\d:]++)?");
 
+    /** Of IPv6, or of a network card. */
+    private static final Pattern HEX_ADDRESS =
+            Pattern.compile(
+                    "(?i)(?<![\\w:])(?=[a-f:]{0,39}+\\d)[\\da-f]{2,4}+(?::[\\da-f]{0,4}+){3,7}+(?![\\w:])");
+
+    private static final Pattern LOOPBACK = Pattern.compile("127(?:\\.\\d+){3}");
+
     /** Before the port of a server. */
     private static final Pattern HOST = Pattern.compile("(?://|\\.)[\\w-]++:$");
 
@@ -90,6 +97,9 @@ public final class Masks {
         if (text.indexOf(':') >= 0 && text.indexOf('-') >= 0) {
             text = TIME.matcher(text).replaceAll(ID);
         }
+        if (text.indexOf(':') != text.lastIndexOf(':')) {
+            text = HEX_ADDRESS.matcher(text).replaceAll(ID);
+        }
         return ofWords(text);
     }
 
@@ -116,9 +126,9 @@ public final class Masks {
         return cut(out.toString(), MAX_LENGTH);
     }
 
-    /** The end of the digits at a position, with single dots and dashes between them. */
+    /** The end of the digits at a position, with a sign and single dots and dashes. */
     private static int afterNumber(String text, int from) {
-        int end = from;
+        int end = text.startsWith("-", from) && isDigit(text, from + 1) ? from + 1 : from;
         while (isDigit(text, end)
                 || (end > from && isDigit(text, end + 1) && ".-".indexOf(text.charAt(end)) >= 0)) {
             end++;
@@ -134,8 +144,11 @@ public final class Masks {
 
     /** A loopback address, a version, an HTTP status, or a port. */
     private static boolean isConstant(String text, int from, int to) {
-        return text.startsWith("127.", from)
-                || (text.startsWith(".", from - 1) && to - from < 3)
+        return (text.startsWith("127.", from) && LOOPBACK.matcher(text).region(from, to).matches())
+                || (from > 1
+                        && text.charAt(from - 1) == '.'
+                        && isDigit(text, from - 2)
+                        && to - from < 3)
                 || text.startsWith("HTTP", from - "HTTP/".length())
                 || (text.startsWith(":", from - 1) && HOST.matcher(text).region(0, from).find());
     }

@@ -4,6 +4,7 @@ import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -30,11 +31,22 @@ public final class Statements {
                     "(?is)\\b(?:select\\s.{0,2000}?\\sfrom|insert\\s+into|update\\s+\\S+\\s+set|delete\\s+from)\\s");
 
     private static final Pattern VALUES = Pattern.compile("\\?(?:(?:::\\w++)?+ ?, ?\\?)++");
-    private static final Pattern ROWS = Pattern.compile("(\\([^()]*+\\))(?: ?, ?\\([^()]*+\\))++");
+
+    /** A row without its closing parenthesis, which the last one of a cut statement lacks. */
+    private static final String ROW = "\\((?:[^()]++|\\([^()]*+\\)?)*+";
+
+    private static final Pattern ROWS =
+            Pattern.compile("(" + ROW + "\\))(?: ?, ?(?:" + ROW + "\\)?|$))++");
     private static final Pattern SELECTED =
             Pattern.compile("(?i)(?<=\\bselect )(?:(?! from ).){" + SHORT_LIST + ",}+(?= from )");
     private static final Pattern INSERTED =
             Pattern.compile("(?i)(?<=\\()[^()]{" + SHORT_LIST + ",}+(?=\\) ?values)");
+
+    /** PostgreSQL's $$text$$ and $tag$text$tag$, and Python's placeholder %(name)s. */
+    private static final Pattern ENCLOSED =
+            Pattern.compile("(?s)(\\$(?:[a-zA-Z_]\\w*+)?\\$).*?(?:\\1|$)|%\\(\\w++\\)s");
+
+    private static final Pattern PLAIN_BACKSLASH = Pattern.compile("(?i)escape '\\\\'(?!')");
 
     /** Every block has the same thousands of statements. The keys have no values. */
     private static final LoadingCache<String, String> NAMES =
@@ -75,6 +87,9 @@ public final class Statements {
 
     private static String withoutValues(String sql) {
         StringBuilder out = new StringBuilder();
+        boolean escapes = hasEscapes(sql);
+        Matcher enclosed = ENCLOSED.matcher(sql);
+        boolean inList = false;
         int at = 0;
         while (at < sql.length()) {
             char c = sql.charAt(at);
@@ -83,15 +98,25 @@ public final class Statements {
             if (Character.isWhitespace(c) || sql.startsWith("/*", at) || sql.startsWith("--", at)) {
                 end = c == '/' ? after(sql, "*/", at + 2) : c == '-' ? after(sql, "\n", at) : end;
                 out.append(last == ' ' ? "" : " ");
-            } else if (c == '\'' || (c == '"' && followsComparison(out) && isLone(sql, at))) {
-                end = afterQuoted(sql, at);
+            } else if (c == '\''
+                    || (c == '"' && (inList || followsEquals(out)) && isLone(sql, at))) {
+                end = afterQuoted(sql, at, escapes);
+                out.append('?');
+            } else if ((c == '$' || c == '%') && enclosed.region(at, sql.length()).lookingAt()) {
+                end = enclosed.end();
                 out.append('?');
             } else if (isWordPart(c) || beginsValue(sql, at, last)) {
                 while (end < sql.length() && continuesWord(sql, end)) {
                     end++;
                 }
                 String word = sql.substring(at, end);
-                out.append(isValue(word) ? "?" : word);
+                if (isValue(word) || ((inList || followsEquals(out)) && isAbsence(word))) {
+                    out.append('?');
+                } else if (word.length() > 1 || !sql.startsWith("'", end)) {
+                    // A single letter before a quote belongs to the value, as in N'text'.
+                    out.append(word);
+                    inList = beginsList(word) || (inList && sql.startsWith("(", end));
+                }
             } else {
                 out.append(c);
             }
@@ -105,11 +130,26 @@ public final class Statements {
         return at < 0 ? sql.length() : at + closing.length();
     }
 
-    private static int afterQuoted(String sql, int opening) {
+    /** Whether a backslash escapes a quote, as in MySQL. In standard SQL, it can end a text. */
+    private static boolean hasEscapes(String sql) {
+        if (!sql.contains("\\'")) {
+            return true;
+        }
+        int quotes = 0;
+        int escaped = 0;
+        for (int at = sql.indexOf('\''); at >= 0; at = sql.indexOf('\'', at + 1)) {
+            quotes++;
+            escaped += sql.startsWith("\\", at - 1) ? 1 : 0;
+        }
+        return (quotes % 2 == 1 || escaped % 2 == 0) && !PLAIN_BACKSLASH.matcher(sql).find();
+    }
+
+    private static int afterQuoted(String sql, int opening, boolean escapes) {
         char quote = sql.charAt(opening);
         for (int at = opening + 1; at < sql.length(); at++) {
             char c = sql.charAt(at);
-            if (c == '\\' || (c == quote && at + 1 < sql.length() && sql.charAt(at + 1) == quote)) {
+            if ((escapes && c == '\\')
+                    || (c == quote && at + 1 < sql.length() && sql.charAt(at + 1) == quote)) {
                 at++;
             } else if (c == quote) {
                 return at + 1;
@@ -120,10 +160,10 @@ public final class Statements {
 
     /** MySQL has texts in double quotes, and others have names in them, as in "t"."id". */
     private static boolean isLone(String sql, int opening) {
-        return !sql.startsWith(".", afterQuoted(sql, opening));
+        return !sql.startsWith(".", afterQuoted(sql, opening, true));
     }
 
-    private static boolean followsComparison(StringBuilder out) {
+    private static boolean followsEquals(StringBuilder out) {
         int at = out.length() - 1;
         return at > 0 && out.charAt(out.charAt(at) == ' ' ? at - 1 : at) == '=';
     }
@@ -148,6 +188,14 @@ public final class Statements {
 
     private static boolean isWordPart(char c) {
         return Character.isLetterOrDigit(c) || c == '_';
+    }
+
+    private static boolean beginsList(String word) {
+        return word.equalsIgnoreCase("values") || word.equalsIgnoreCase("in");
+    }
+
+    private static boolean isAbsence(String word) {
+        return word.equalsIgnoreCase("null") || word.equalsIgnoreCase("default");
     }
 
     private static boolean isValue(String word) {

@@ -33,6 +33,21 @@ class MasksTest {
                     mail ann.lee@shop.example -> mail <id>
                     report 2026-03-01T10:00:00Z -> report <id>
                     GET /files/8812.pdf -> GET /files/<id>.pdf
+                    publish orders.12.created -> publish orders.<id>.created
+                    GET /near/-19.25,127.86 -> GET /near/<id>,<id>
+                    ping 0b:12:7f:e1:44:ea -> ping <id>
+                    GET /bans/2001:db8::18e:f037 -> GET /bans/<id>
+                    SELECT a FROM t WHERE d = 'C:\\x\\' AND o = 'ann' -> SELECT a FROM t WHERE d = ? AND o = ?
+                    SELECT a FROM t WHERE d = 'it\\'s' AND o = 'ann' -> SELECT a FROM t WHERE d = ? AND o = ?
+                    SELECT a FROM t WHERE b LIKE 'x' ESCAPE '\\' OR c LIKE 'y' ESCAPE '\\' -> SELECT a FROM t WHERE b LIKE ? ESCAPE ? OR c LIKE ? ESCAPE ?
+                    SELECT a FROM t WHERE b IN (N'ann', N'bob') -> SELECT a FROM t WHERE b IN (?)
+                    SELECT a FROM t WHERE b IN (%(b_1)s, %(b_2)s) -> SELECT a FROM t WHERE b IN (?)
+                    UPDATE t SET a = $$dear ann$$, b = $x$it's$x$ WHERE c = $1 -> UPDATE t SET a = ?, b = ? WHERE c = ?
+                    UPDATE t SET a = NULL WHERE b IS NULL -> UPDATE t SET a = ? WHERE b IS NULL
+                    INSERT INTO t VALUES (NULL, 1, DEFAULT) -> INSERT INTO t VALUES (?)
+                    INSERT INTO t VALUES (now(), "ann"), (now(), "bob") -> INSERT INTO t VALUES (now(), ?)
+                    INSERT INTO t VALUES (1, 2), (3, 4), (5, -> INSERT INTO t VALUES (?)
+                    INSERT INTO t VALUES (1) RETURNING "a", "b" -> INSERT INTO t VALUES (?) RETURNING "a", "b"
                     findUser(name='ann') -> findUser(name=<value>)
                     UPDATE baskets SET paid = 1 WHERE id = -4 -> UPDATE baskets SET paid = ? WHERE id = ?
                     select * from t where a in (1, 2,'it''s') -> select * from t where a in (?)
@@ -50,6 +65,8 @@ class MasksTest {
                 "GET /api/v2/orders/{id}",
                 "GET http://127.0.0.1:8080/health",
                 "HTTP/1.1 GET",
+                "GET /v1.2/status",
+                "Feed::Add::Face",
                 "oteldemo.ProductCatalogService/ListProducts",
                 "S3.ListObjectsV2",
                 "DynamoDB.BatchGetItem",
