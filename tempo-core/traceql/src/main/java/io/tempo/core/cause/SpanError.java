@@ -33,10 +33,10 @@ final class SpanError {
     private static final Pattern HANG_UP =
             Pattern.compile(
                     "(?i)(connection|socket|stream|channel)\\W?(\\w+"
-                            + " ){0,3}(closed|reset|abort|terminated|lost)|closed"
-                            + " ?(by|channel|connection)|(side|peer|prematurely) closed|hang"
-                            + " ?up|disconnect|broken"
-                            + " ?pipe|ECONNRESET|EPIPE|\\bEOF|(premature|http)close|RST_STREAM");
+                        + " ){0,3}(closed|reset|abort|terminated|lost)|closed ?(by|channel|(network"
+                        + " )?connection)|I/O error occurred|(side|peer|prematurely) closed|hang"
+                        + " ?up|disconnect|broken"
+                        + " ?pipe|ECONNRESET|EPIPE|\\bEOF|(premature|http)close|RST_STREAM");
 
     /** Mistakes in a program, whose texts say nothing about a call that came before. */
     private static final Pattern BUG =

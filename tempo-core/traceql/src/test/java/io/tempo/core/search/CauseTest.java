@@ -473,7 +473,14 @@ class CauseTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"Connection was closed", "socket hang up", "read ECONNRESET", "Broken pipe"})
+    @CsvSource({
+        "Connection was closed",
+        "socket hang up",
+        "read ECONNRESET",
+        "Broken pipe",
+        "use of closed network connection",
+        "An I/O error occurred while sending to the backend."
+    })
     void aConnectionThatClosesAtATimeoutIsItsConsequence(String text) throws Exception {
         TraceDetails details =
                 detailsOf(
