@@ -10,8 +10,15 @@ export interface Colour {
 const HUES = [255, 150, 75, 310, 200, 115, 345];
 const COLOURS = 2 * HUES.length;
 
-/** The colours that services have got since the page was loaded. */
+const KEY = 'tempo-colours';
+/** The colours that services have got in this tab. */
 const given = new Map<string, number>();
+try {
+  (JSON.parse(sessionStorage.getItem(KEY) ?? '[]') as [string, number][]).forEach((entry) => given.set(...entry));
+  addEventListener('pagehide', () => sessionStorage.setItem(KEY, JSON.stringify([...given])));
+} catch {
+  // Without storage, they are given anew on each load.
+}
 
 /** The colour that the name hashes to; if another service has that, the next free one as long as there is one. */
 function indexOf(service: string): number {
