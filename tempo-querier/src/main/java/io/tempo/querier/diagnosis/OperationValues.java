@@ -141,11 +141,15 @@ public record OperationValues(
         }
         List<Sample.Drawn> strata =
                 Drawing.choose(population.census(), population.sizesOf(List.of(entry), TRACES), 1);
-        double weight = strata.stream().mapToDouble(Sample.Drawn::weight).max().orElse(1);
+        double weight =
+                strata.stream()
+                        .flatMapToDouble(one -> one.members().stream().mapToDouble(one::weight))
+                        .max()
+                        .orElse(1);
         Map<TraceId, Member> members = new HashMap<>();
         for (Sample.Drawn one : strata) {
-            one.first((int) Math.ceil(one.members().size() * one.weight() / weight))
-                    .members()
+            one.members().stream()
+                    .filter(member -> member.lot() * weight <= 1)
                     .forEach(member -> members.put(member.trace(), member));
         }
         if (other != null && other.population().selection().overlaps(population.selection())) {

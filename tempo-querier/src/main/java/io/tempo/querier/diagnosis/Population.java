@@ -262,8 +262,7 @@ public final class Population {
                                 new Member(
                                         one.trace().traceId(),
                                         0,
-                                        Figures.unixMillis(one.trace().startNanos()) / 1000,
-                                        1))
+                                        Figures.unixMillis(one.trace().startNanos()) / 1000))
                 .toList();
     }
 
