@@ -42,6 +42,10 @@ export function sidesOf(view: View, range: Range): Sides | undefined {
   const part = selectedRange(view);
   switch (againstOf(view)) {
     case 'before': {
+      const baseline = selectedRange({ selstart: view.basestart, selend: view.baseend });
+      if (part && baseline) {
+        return { current: { query, range: part }, baseline: { query, range: baseline } };
+      }
       const now = part && part.start > range.start ? part : latestOf(range);
       return { current: { query, range: now }, baseline: { query, range: { start: range.start, end: now.start } } };
     }

@@ -10,7 +10,7 @@ const PART = 1 / 120;
 const SOONEST_MILLIS = 10_000;
 /** What a user opens or points at in order to read it. */
 const READ =
-  'main :is(.error-details, .durations .selected, .builder .new, .range form, :is(li, tr, svg, aside a):hover)';
+  'main :is(.error-details, .durations .selected, .builder .new, .range form, :is(li, tr, svg, .incident):hover)';
 
 const ticks = new Store(0);
 const held = new Store<number | undefined>(undefined);

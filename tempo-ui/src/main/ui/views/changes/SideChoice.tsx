@@ -1,8 +1,10 @@
+import type { Incident } from '../../api/incidents';
 import type { Release } from '../../api/releases';
 import { interpret } from '../../api/text';
 import { valuesOf } from '../../api/traffic';
 import { visible } from '../../api/values';
 import { duration, time } from '../../parts/format';
+import { comparing, INCIDENT_KINDS, periodOf } from '../../parts/incidents';
 import { Problem } from '../../parts/Parts';
 import { FAILED_REQUESTS, narrowed, queryOf, ROOT, TOP, wantsTraces } from '../../query/conditions';
 import { durationLiteral } from '../../query/selection';
@@ -19,23 +21,25 @@ const BASELINES: Record<Against, string> = {
   rest: 'the rest',
   version: 'another version',
 };
-const WHOLE_TIME = { selstart: undefined, selend: undefined };
+const WHOLE_TIME = { selstart: undefined, selend: undefined, basestart: undefined, baseend: undefined };
 
 /** Chooses the two sides. */
 export function SideChoice({
   view,
   range,
   releases,
+  incidents,
 }: {
   view: View;
   range: Range;
   releases: Answer<Release[] | undefined>;
+  incidents: Incident[];
 }) {
   const against = againstOf(view);
   const { q, since, start, end } = view;
   return (
     <div class="side-choice">
-      {isEarlierTime(against) && <Times view={view} range={range} />}
+      {isEarlierTime(against) && <Times view={view} range={range} incidents={incidents} />}
       {against === 'rest' && <Selection view={view} range={range} />}
       {against === 'version' && releases.failure !== undefined && <Problem failure={releases.failure} />}
       {against === 'version' && releases.value && <Versions view={view} releases={releases.value} />}
@@ -55,13 +59,33 @@ export function SideChoice({
   );
 }
 
-function Times({ view, range }: { view: View; range: Range }) {
+function Times({ view, range, incidents }: { view: View; range: Range; incidents: Incident[] }) {
   const against = againstOf(view);
   const now = against === 'before' ? latestOf(range) : range;
+  const latest = `The last ${duration(1e9 * (now.end - now.start))}`;
+  const chosen = incidents.findIndex(
+    (one) => comparing(one).selstart === view.selstart && view.basestart !== undefined,
+  );
+  const choose = (incident: Incident | undefined) =>
+    change(incident ? comparing(incident) : { against, ...WHOLE_TIME });
   return (
     <p class="selection">
-      <SelectedTime view={view} />
-      {!selectedRange(view) && `The last ${duration(1e9 * (now.end - now.start))}`}
+      {selectedRange(view) && chosen < 0 ? (
+        <SelectedTime view={view} />
+      ) : incidents.length === 0 ? (
+        latest
+      ) : (
+        <select
+          aria-label="Current time"
+          value={chosen}
+          onChange={(event) => choose(incidents[Number(event.currentTarget.value)])}
+        >
+          {incidents.map((one, i) => (
+            <option value={i}>{visible(`${INCIDENT_KINDS[one.kind]} in ${one.service}, ${periodOf(one)}`)}</option>
+          ))}
+          <option value={-1}>{latest}</option>
+        </select>
+      )}
     </p>
   );
 }

@@ -1,4 +1,5 @@
 import type { Sides } from '../../api/changes';
+import type { Incident } from '../../api/incidents';
 import type { Release } from '../../api/releases';
 
 import { Problem } from '../../parts/Parts';
@@ -16,12 +17,14 @@ export function SidesChart({
   range,
   sides,
   releases,
+  incidents,
   isCompared,
 }: {
   view: View;
   range: Range;
   sides: Sides | undefined;
   releases: Release[];
+  incidents: Incident[];
   /** Whether the comparison has an answer. If it fails too, its message stands for both. */
   isCompared: boolean;
 }) {
@@ -43,7 +46,7 @@ export function SidesChart({
   }
   const against = againstOf(view);
   const choose = (selection: Selection) => {
-    const chosen = selectionParameters(density.axis, selection);
+    const chosen = { ...selectionParameters(density.axis, selection), basestart: undefined, baseend: undefined };
     change(isEarlierTime(against) ? { ...chosen, against, sel: undefined } : chosen);
   };
   const part = sides?.current.range ?? range;
@@ -54,6 +57,7 @@ export function SidesChart({
       density={density}
 
       releases={releases}
+      incidents={incidents}
       marked={isPart ? { from: 1000 * part.start, to: 1000 * part.end, ...bounds } : undefined}
       onSelect={choose}
     />

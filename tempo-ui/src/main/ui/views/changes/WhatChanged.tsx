@@ -1,7 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { changesOf, type SideFigures } from '../../api/changes';
+import { incidentsOf } from '../../api/incidents';
 import { about, amount, count, duration } from '../../parts/format';
+import { comparing } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { QueryBar } from '../../query/QueryBar';
@@ -11,6 +13,7 @@ import { useAnswer } from '../../state/answer';
 import { useTicks } from '../../state/clock';
 import { rangeOf, type Range } from '../../state/range';
 import { useView, type View } from '../../state/url';
+import { CANCELLED } from '../../state/work';
 import { CallTree } from './CallTree';
 import { DifferingAttributes } from './DifferingAttributes';
 import { Findings } from './Findings';
@@ -42,10 +45,22 @@ export function WhatChanged() {
 function Comparison({ address, range }: { address: View; range: Range }) {
   const against = againstOf(address);
   const releases = useReleases(range, against === 'version');
-  // Until the user chooses versions, those of the newest release are compared.
+  const query = selecting(address.q ?? '');
+  const found = useAnswer(
+    async (signal) => (against === 'before' ? incidentsOf(query, range, signal) : undefined),
+    [against === 'before', range],
+  );
+  const incidents = found.value?.incidents.filter(({ compared }) => compared) ?? [];
+  // Until the user chooses, the newest incident is compared; or of versions, those of the newest release.
+  const opensOnIncident = against === 'before' && !address.against && !address.selstart;
   const view =
-    against === 'version' && !address.service ? { ...address, ...parametersOf(releases.value?.[0]) } : address;
-  const sides = sidesOf(view, range);
+    against === 'version' && !address.service
+      ? { ...address, ...parametersOf(releases.value?.[0]) }
+      : opensOnIncident && incidents[0]
+        ? { ...address, ...comparing(incidents[0]) }
+        : address;
+  const waits = opensOnIncident && (found.running || found.failure === CANCELLED);
+  const sides = waits ? undefined : sidesOf(view, range);
   const { value, failure, running } = useAnswer(
     async (signal) => sides && { sides, changes: await changesOf(sides, signal, true) },
     [JSON.stringify(sides), range],
@@ -53,9 +68,12 @@ function Comparison({ address, range }: { address: View; range: Range }) {
   const isComparable = value && value.changes.current.sample.traces > 0 && value.changes.baseline.sample.traces > 0;
   return (
     <>
-      <SideChoice view={view} range={range} releases={releases} />
+      <SideChoice view={view} range={range} releases={releases} incidents={incidents} />
+      {found.failure !== undefined && failure === undefined && (
+        <Problem failure={found.failure} part="Not checked for incidents" />
+      )}
 
-      {!value && running && <Loading text="Comparing …" />}
+      {!value && (running || (waits && found.running)) && <Loading text="Comparing …" />}
       {failure !== undefined && <Problem failure={failure} />}
       <Warnings texts={value?.changes.warnings} />
       {value && (
@@ -74,6 +92,7 @@ function Comparison({ address, range }: { address: View; range: Range }) {
         range={range}
         sides={sides}
         releases={releases.value ?? []}
+        incidents={incidents}
         isCompared={value !== undefined}
       />
       {isComparable && (

@@ -66,9 +66,11 @@ function Exception({ group, view: { since, start, end } }: { group: ErrorGroup; 
   const message = [group.exceptionType, example?.message || group.message].filter(Boolean).join(': ');
   return (
     <section class="exception">
-      {!(message && stack.value?.text.startsWith(message)) && (<p class="full-message">
-        <LongText text={message || 'No message'} />
-      </p>)}
+      {!(message && stack.value?.text.startsWith(message)) && (
+        <p class="full-message">
+          <LongText text={message || 'No message'} />
+        </p>
+      )}
       {stack.failure !== undefined && <Problem failure={stack.failure} part="No stack trace" />}
       {stack.value?.of && (
         <p class="hint">{`The span has no stack trace. This one is from another span of its trace, in ${visible(stack.value.of)}.`}</p>

@@ -1,7 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
+import type { Incident } from '../../api/incidents';
 import type { Release } from '../../api/releases';
+import { visible } from '../../api/values';
 import { axisTime, duration, roundTimes } from '../../parts/format';
 import { useWidth } from '../../parts/Parts';
 import { ReleaseMarks } from '../../parts/ReleaseMarks';
@@ -33,6 +35,7 @@ interface Box {
 /** What a chart shows beside its data, and does with a selection. */
 export interface ChartExtras {
   releases?: Release[];
+  incidents?: Incident[];
   /** A part to be outlined. */
   marked?: Selection;
   /** If given, a selection is passed here at the end of a drag or on Enter, and has no menu. */
@@ -62,6 +65,7 @@ export function DurationChart({
   menu,
   tip,
   releases = [],
+  incidents = [],
   marked,
   onSelect,
 }: Props) {
@@ -217,6 +221,16 @@ export function DurationChart({
               ))}
             {children(x, y)}
             {box ? outline(selectionOf(box), 'drawn') : marked && outline(marked, 'marked')}
+            {incidents.map(({ text, startUnixMs, endUnixMs }) => {
+              const [left, right] = [x(Math.max(start, startUnixMs)), x(Math.min(end, endUnixMs))];
+              return (
+                right > left && (
+                  <rect class="period" x={left} width={right - left} y={HEIGHT - BOTTOM + 2} height={4} rx={2}>
+                    <title>{visible(text)}</title>
+                  </rect>
+                )
+              );
+            })}
             <ReleaseMarks
               releases={releases}
               x={x}

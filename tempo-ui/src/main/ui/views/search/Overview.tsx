@@ -1,4 +1,5 @@
 import { useMemo } from 'preact/hooks';
+import { incidentsOf } from '../../api/incidents';
 import type { FoundTrace } from '../../api/search';
 
 import { Problem, Warnings } from '../../parts/Parts';
@@ -10,8 +11,8 @@ import type { Range } from '../../state/range';
 import { change, type View } from '../../state/url';
 import { densityOf, nounOf, type Density } from './density';
 import { Heatmap } from './Heatmap';
+import { IncidentList, OpenIncident } from './IncidentList';
 import { Scatter } from './Scatter';
-import { WrongNow } from './WrongNow';
 
 /** Counts all matches of a search that lists only some, once for its chart and its summary. */
 export function useDensity(view: View, range: Range, more: boolean): Answer<Density | undefined> {
@@ -56,6 +57,16 @@ export function Overview({
   const shown = !measures(view.q ?? '');
   const charted = density && { start: density.times[0]! / 1000, end: density.times.at(-1)! / 1000 };
   const { value: releases } = useReleases(charted);
+  // The incidents wait for the list and the chart, and begin where the chart does.
+  const isAsked = !view.q && isListed && !running;
+  const searched = { start: charted?.start ?? range.start, end: range.end };
+  const found = useAnswer(
+    async (signal) => (isAsked ? incidentsOf('', searched, signal) : undefined),
+    [isAsked, searched.start, searched.end, view.tenant],
+    { inBackground: true },
+  );
+  const incidents = found.value?.incidents ?? [];
+  const open = incidents.find(({ cause }) => cause && cause.group === view.group);
   if (!shown) {
     return null;
   }
@@ -64,9 +75,9 @@ export function Overview({
     <div class="overview">
       <div>
         {!isCounted ? (
-          <Scatter traces={traces} view={view} />
+          <Scatter incidents={incidents} traces={traces} view={view} />
         ) : density ? (
-          <Heatmap density={density} releases={releases} view={view} />
+          <Heatmap density={density} releases={releases} incidents={incidents} view={view} />
         ) : (
           <div class="durations" />
         )}
@@ -95,9 +106,8 @@ export function Overview({
           <Problem failure={failure} part={`The chart has ${density ? 'less detail' : 'only the listed traces'}`} />
         )}
       </div>
-      {!view.q && !view.end && isListed && !running && (
-        <WrongNow range={{ start: charted?.start ?? range.start, end: range.end }} tenant={view.tenant} />
-      )}
+      <IncidentList answer={found} view={view} />
+      {open && <OpenIncident incident={open} range={searched} view={view} />}
     </div>
   );
 }

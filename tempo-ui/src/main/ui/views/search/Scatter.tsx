@@ -4,7 +4,7 @@ import { duration } from '../../parts/format';
 import { rangeOf } from '../../state/range';
 import type { View } from '../../state/url';
 import { rowsFor } from './density';
-import { DurationChart } from './DurationChart';
+import { DurationChart, type ChartExtras } from './DurationChart';
 import { hasFailed, nanosOf, startMillis, traceLink } from './Results';
 import { SelectionMenu } from './SelectionMenu';
 
@@ -14,7 +14,7 @@ const COLUMNS = 60;
  * Found traces by time and duration: slow ones are high, failed ones are red diamonds. The list below has the same data
  * as text.
  */
-export function Scatter({ traces, view }: { traces: FoundTrace[]; view: View }) {
+export function Scatter({ traces, view, ...extras }: { traces: FoundTrace[]; view: View } & ChartExtras) {
   const range = rangeOf(view);
   const dots = traces.map((trace) => ({
     trace,
@@ -33,6 +33,7 @@ export function Scatter({ traces, view }: { traces: FoundTrace[]; view: View }) 
   const powers = dots.map(({ nanos }) => Math.log2(nanos));
   return (
     <DurationChart
+      {...extras}
       label="Traces by time and duration"
       times={Array.from({ length: Math.ceil((end - start) / step) + 1 }, (_, i) => start + i * step)}
       durations={rowsFor(Math.floor(Math.min(...powers) - 0.2), Math.ceil(Math.max(...powers) + 0.2))}

@@ -85,21 +85,11 @@ class FirstScreenTest {
     }
 
     @Test
-    void aNewErrorIsNamedAndLeadsToItsGroup(Browser browser) {
+    void aNewErrorIsAnIncidentThatOpensItsGroup(Browser browser) {
         open(browser, "Search", "");
-        assertThat(browser.see(".wrong-now a", "New error").getText())
-                .contains("since", "disk full");
-        browser.click(".wrong-now a", "New error");
-        browser.see(".error-groups", "disk full");
-    }
-
-    @Test
-    void anErrorThatHasStoppedSaysUntilWhen(Browser browser) {
-        browser.open(tempo.address("/ui/?p=live&since=6m"));
-        browser.run("Date.now = () => %d".formatted(NOW_MILLIS + 70_000));
-        browser.click("nav a", "Search");
-        assertThat(browser.see(".wrong-now a", "web: disk full · Whole").getText())
-                .containsPattern("35 requests from .+ to ");
+        browser.click(".incident", "disk full");
+        browser.see(".open-incident .full-message", "disk full");
+        browser.see(".durations .period", "");
     }
 
     @Test
@@ -114,7 +104,7 @@ class FirstScreenTest {
     @Test
     void newRefusalsAreNamedToo(Browser browser) {
         open(browser, "Search", "");
-        assertThat(browser.see(".wrong-now a", "HTTP 429").getText()).contains("New error");
+        browser.see(".incident", "HTTP 429");
     }
 
     @Test

@@ -51,6 +51,26 @@ class IncidentsTest {
     }
 
     @Test
+    void oneClickLeadsFromTheFirstScreenToTheStackTrace(Browser browser) {
+        browser.open(lastHour);
+        browser.click(".incident.ended", "The bank did not answer");
+        browser.see(".open-incident .stack", "HttpTimeoutException");
+        browser.see(".open-incident .impact", "POST /checkout");
+        browser.checkAccessibility();
+        browser.click(".open-incident a", "What changed");
+        browser.see(".selection option:checked", "ended");
+        browser.see(FIRST_FINDING, "bank.example");
+    }
+
+    @Test
+    void changesOpenOnTheNewestIncident(Browser browser) {
+        browser.open(lastHour + "&p=changes");
+        browser.see(".selection option:checked", "More calls in cart");
+        browser.see(FIRST_FINDING, "FROM prices");
+        browser.see(FIRST_CARD + " caption b", "service.version");
+    }
+
+    @Test
     void aDragOverTheRedBandNamesTheBank(Browser browser) {
         browser.open(lastHour);
         browser.see(".heat", "");

@@ -33,8 +33,12 @@ class Screenshots {
             browser.open(tempo.address("/"));
             browser.see(".summary", "failed");
             browser.see(".release", "");
-            browser.see(".wrong-now", "More calls since");
+            browser.see(".incidents", "More calls");
             save(browser, "search.png");
+            browser.click(".incident", "The bank did not answer");
+            browser.see(".open-incident .stack", "");
+            browser.see(".impact", "");
+            save(browser, "incident.png");
             browser.click("nav a", "Errors");
             browser.click(".error-groups > li:nth-child(2) h2 button", "");
             browser.see(".impact table", "globex");
@@ -54,7 +58,7 @@ class Screenshots {
             browser.enter("#query", "constraint violation");
             browser.see("#query", "constraint violation");
             browser.click("nav a", "Search");
-            browser.click(".found .cause", "INSERT order_lines");
+            browser.click(".found .cause", "INSERT INTO order_lines");
             browser.theme("dark");
             browser.see(".details", "Span");
             browser.see(".row.match", "INSERT order_lines");

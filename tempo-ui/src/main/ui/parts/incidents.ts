@@ -1,0 +1,28 @@
+import type { Incident } from '../api/incidents';
+import type { View } from '../state/url';
+import { time, timeRange } from './format';
+
+export const INCIDENT_KINDS: Record<Incident['kind'], string> = {
+  errors: 'Errors',
+  failing: 'Failing',
+  slower: 'Slower',
+  more_calls: 'More calls',
+  fewer_calls: 'Fewer calls',
+};
+
+export function periodOf({ startUnixMs, endUnixMs, ongoing }: Incident): string {
+  return ongoing ? `ongoing since ${time(startUnixMs)}` : `${timeRange(startUnixMs, endUnixMs)}, ended`;
+}
+
+/** The parameters with which *Changes* compares an incident with the time before it. */
+export function comparing({ compared }: Incident): View {
+  return compared
+    ? {
+        against: 'before',
+        selstart: String(compared.start),
+        selend: String(compared.end),
+        basestart: String(compared.baselineStart),
+        baseend: String(compared.baselineEnd),
+      }
+    : { against: 'rest' };
+}

@@ -1,0 +1,93 @@
+import { useState } from 'preact/hooks';
+
+import type { Incident, Incidents } from '../../api/incidents';
+import { visible } from '../../api/values';
+import { simpleName } from '../../parts/Failure';
+import { about, count } from '../../parts/format';
+import { comparing, INCIDENT_KINDS, periodOf } from '../../parts/incidents';
+import { later } from '../../parts/later';
+import { Problem, Warnings } from '../../parts/Parts';
+import type { Answer } from '../../state/answer';
+import type { Range } from '../../state/range';
+import { change, linkTo, type View } from '../../state/url';
+
+const ErrorDetails = later(() => import('../errors/ErrorDetails').then((view) => view.ErrorDetails));
+
+const AT_FIRST = 2;
+
+function changesLink(incident: Incident, { since, start, end }: View): string {
+  return linkTo({ p: 'changes', since, start, end, ...comparing(incident) });
+}
+
+/** The incidents of a range. One with an error opens its group on the same page; the others lead to *Changes*. */
+export function IncidentList({
+  answer: { value, failure },
+  view,
+}: {
+  answer: Answer<Incidents | undefined>;
+  view: View;
+}) {
+  const [all, setAll] = useState(false);
+  const { incidents = [], warnings = [] } = value ?? {};
+  return incidents.length + warnings.length === 0 && failure === undefined ? null : (
+    <aside class="incidents" aria-label="Incidents">
+      {incidents.slice(0, all ? undefined : AT_FIRST).map((incident) => {
+        const { cause, ongoing } = incident;
+        const isOpen = cause !== null && view.group === cause.group;
+        const look = ongoing ? 'incident' : 'incident ended';
+        return cause ? (
+          <button
+            type="button"
+            class={look}
+            aria-expanded={isOpen}
+            onClick={() => change({ group: isOpen ? undefined : cause.group }, true)}
+          >
+            <Lines incident={incident} />
+          </button>
+        ) : (
+          <a class={look} href={changesLink(incident, view)}>
+            <Lines incident={incident} />
+          </a>
+        );
+      })}
+      {incidents.length > AT_FIRST && !all && (
+        <button
+          type="button"
+          class="quiet"
+          onClick={() => setAll(true)}
+        >{`Show ${count(incidents.length - AT_FIRST, 'more incident')}`}</button>
+      )}
+      <Warnings texts={warnings} />
+      {failure !== undefined && <Problem failure={failure} part="Not checked for incidents" />}
+    </aside>
+  );
+}
+
+function Lines({ incident }: { incident: Incident }) {
+  const { kind, text, cause, requests, estimated, release } = incident;
+  const facts = [
+    periodOf(incident),
+    about(estimated, count(requests, 'request')),
+    release && `release ${release.version}`,
+  ];
+  const error = cause && (cause.message || simpleName(cause.exceptionType));
+  return (
+    <>
+      <b>{INCIDENT_KINDS[kind]}</b> <small>{visible(facts.filter(Boolean).join(' · '))}</small>
+      <span>{visible(error && !text.includes(error) ? `${error} · ${text}` : text)}</span>
+    </>
+  );
+}
+
+/** The group of errors that an incident's line has opened. */
+export function OpenIncident({ incident, range, view }: { incident: Incident; range: Range; view: View }) {
+  return (
+    <section class="open-incident" aria-label="The error of the incident">
+      <ErrorDetails key={view.group} id={incident.cause!.group} query="" range={range} view={view} />
+      <p class="hint">
+        {incident.consequences.map((text) => `${visible(text)} · `)}
+        <a href={changesLink(incident, view)}>What changed</a>
+      </p>
+    </section>
+  );
+}
