@@ -149,7 +149,10 @@ function nameOf({ kind, name }: MapNode): string {
   }
   const cut = (text: string) => text.replace(/^(.{16}).{4,}/u, '$1…');
   const whole = visible(name);
-  return cut(kind === 'database' && cut(whole) !== whole ? whole.replace(/^\S+ /, '') : whole);
+  // A database loses its system, and then its server, unless its own name is only a number.
+  const shorter = kind === 'database' ? [whole.replace(/^\S+ /, ''), whole.replace(/^\S+ (\S+\/(?!\d+$))?/, '')] : [];
+  const names = [whole, ...shorter];
+  return cut(names.find((one) => cut(one) === one) ?? names.at(-1)!);
 }
 
 function lookOf(failed: number, all: number): string {

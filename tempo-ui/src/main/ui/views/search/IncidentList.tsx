@@ -13,7 +13,7 @@ import { change, linkTo, type View } from '../../state/url';
 
 const ErrorDetails = later(() => import('../errors/ErrorDetails').then((view) => view.ErrorDetails));
 
-const AT_FIRST = 2;
+const AT_FIRST = 3;
 
 function changesLink(incident: Incident, { since, start, end }: View): string {
   return linkTo({ p: 'changes', since, start, end, ...comparing(incident) });

@@ -40,7 +40,7 @@ class FirstScreenTest {
             Shop.Made root =
                     shop.root(
                             "web",
-                            age < 5000 ? "Fragment" : "Whole",
+                            (age < 5000 ? "Fragment" : "Whole") + (age % 1000 == 200 ? " list" : ""),
                             (NOW_MILLIS - age) * 1_000_000,
                             10);
             if (age < 40_000 && age % 1000 == 0) {

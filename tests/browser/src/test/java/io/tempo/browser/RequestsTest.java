@@ -174,8 +174,7 @@ class RequestsTest {
                 .addAttributes(Traces.attribute("http.route", "/profiles/:id"));
         span("worker", "BRPOP").setKind(SpanKind.SPAN_KIND_CLIENT);
         open(browser, "search");
-        browser.see(".found", "GET /profiles/:id");
-        assertThat(browser.count(".found > li")).isOne();
+        browser.awaitIdle(); assertThat(browser.see(".found", "GET /profiles/:id").getText()).doesNotContain("BRPOP");
         browser.click(".results > button", "1 trace of work in the background");
         browser.see(".found", "BRPOP");
         browser.click(".found a", "GET /profiles/:id");

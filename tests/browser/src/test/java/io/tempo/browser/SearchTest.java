@@ -27,7 +27,7 @@ class SearchTest {
         browser.see(".summary", "of 40 requests · the newest 20 traces");
         browser.type(PICTURE, Keys.chord(Keys.CONTROL, "a"));
         browser.press(Keys.ENTER, Keys.ENTER);
-        browser.see(".selection", "Compare");
+        browser.see(".against option:checked", "the rest");
     }
 
     @Test
