@@ -107,7 +107,7 @@ final class PageCheck {
         switch (path) {
             case "/api/requests" -> checkRequests(answer);
             case "/api/errors" -> checkErrors(answer);
-            case "/api/changes" -> checkChanges(answer);
+            case "/api/changes" -> checkChanges(answer, parameters);
             case "/api/map" -> checkMap(answer, !"false".equals(parameters.get("calls")));
             default -> {}
         }
@@ -147,7 +147,7 @@ final class PageCheck {
         compare(Sum.FAILED_ROOTS_BY_CAUSE, failed, estimated);
     }
 
-    private void checkChanges(JsonNode answer) {
+    private void checkChanges(JsonNode answer, Map<String, String> parameters) {
         Set<String> blamed = new HashSet<>();
         for (JsonNode finding : answer.path("findings")) {
             if (WORSE.contains(finding.path("kind").asText())) {
@@ -157,9 +157,14 @@ final class PageCheck {
         Set<String> planted = new HashSet<>(wide(Sum.FAILED_ROOTS_BY_CAUSE).keySet());
         planted.retainAll(Set.of("auth", "fraud"));
         planted.add(Marketplace.SERVICE);
+        // What fills a third of the baseline may count as usual.
+        long baselineStart = Long.parseLong(parameters.get("baselineStart"));
+        boolean isClear =
+                filter != MarketFilter.MERCHANT
+                        && market.hasIncidentAt(start)
+                        && !market.hasIncidentAt(start - (start - baselineStart) / 3);
         require(
-                planted.containsAll(blamed)
-                        && (filter == MarketFilter.MERCHANT || !blamed.isEmpty()),
+                planted.containsAll(blamed) && !(isClear && blamed.isEmpty()),
                 "expected findings in some of " + planted + ", got " + blamed);
     }
 

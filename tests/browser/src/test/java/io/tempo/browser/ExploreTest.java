@@ -37,7 +37,7 @@ class ExploreTest {
         browser.see(".against option:checked", "the rest");
         browser.see(".sides", "Current 100% failed of 3 requests");
         browser.see(".sides .keys:last-child", "Baseline 0% failed");
-        browser.see(".findings q", "the bank did not answer");
+
         browser.see(".call-tree", "POST /v2/charges");
     }
 

@@ -60,6 +60,7 @@ class IncidentsTest {
         browser.click(".open-incident a", "What changed");
         browser.see(".selection option:checked", "ended");
         browser.see(FIRST_FINDING, "bank.example");
+        browser.see(FIRST_FINDING + " q", "The bank did not answer");
     }
 
     @Test
