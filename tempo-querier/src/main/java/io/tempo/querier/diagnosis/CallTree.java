@@ -7,9 +7,11 @@ import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.SetMultimap;
 
+import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.Dependencies;
 import io.tempo.core.tempopb.TraceCall;
+import io.tempo.core.tempopb.TraceCause;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,7 +26,7 @@ import java.util.Set;
 
 /**
  * The call trees of the traces of two samples, merged into one for each root operation. Work in the
- * background is left out, unless there is nothing else.
+ * background and refusals without a route are left out, unless there is nothing else.
  */
 final class CallTree {
 
@@ -55,7 +57,7 @@ final class CallTree {
         }
         rewritten = new RewrittenQueries(current.traces(), baseline.traces());
         for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
-            if (!isBackground(request)) {
+            if (!isNoise(request)) {
                 requested.add(request.root());
             }
         }
@@ -100,8 +102,9 @@ final class CallTree {
                                         && operationOf(call).isEdge());
     }
 
-    private static boolean isBackground(WeightedTrace request) {
-        return request.trace().details().request().getBackground();
+    private static boolean isNoise(WeightedTrace request) {
+        TraceDetails details = request.trace().details();
+        return details.request().getBackground() || details.cause().filter(TraceCause::getLacksRoute).isPresent();
     }
 
     private void add(CallNode.Side side, WeightedTrace request, boolean isRepresentative) {

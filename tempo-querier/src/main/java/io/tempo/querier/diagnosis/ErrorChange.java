@@ -62,9 +62,9 @@ final class ErrorChange {
                                 .toList());
         boolean isNew =
                 nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());
-        double harm =
-                Math.max(
-                        FAILURE * Math.sqrt(Math.max(0, failed)),
+        // An operation that is new and only refuses has not stopped working.
+        boolean onlyRefuses = isNew && example.filter(visit -> visit.request().outcome() == Outcome.REFUSED).isPresent();
+        double harm = Math.max((onlyRefuses ? HANDLED : FAILURE) * Math.sqrt(Math.max(0, failed)),
                         (more ? HANDLED : Difference.HARMLESS) * Math.abs(after - before));
         return Optional.of(
                 new Difference(

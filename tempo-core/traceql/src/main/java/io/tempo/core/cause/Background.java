@@ -1,5 +1,6 @@
 package io.tempo.core.cause;
 
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
@@ -11,6 +12,7 @@ import io.tempo.core.traceql.SpanKind;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Tells the traces that are no requests, since nobody asked for them: a lone call or connection, as
@@ -26,7 +28,15 @@ public final class Background {
     private static final List<String> DEVICE_KEYS =
             List.of("browser.language", "browser.platform", "device.model.identifier", "device.id");
 
+    private static final String LANGUAGE = "telemetry.sdk.language";
+
     private static final List<String> DEVICE_LANGUAGES = List.of("webjs", "swift", "dart");
+
+    /** The columns that tell devices. */
+    static final List<TableColumn> COLUMNS =
+            Stream.concat(DEVICE_KEYS.stream(), Stream.of(LANGUAGE))
+                    .<TableColumn>map(key -> new TableColumn.Attribute(AttributeScope.RESOURCE, key, true))
+                    .toList();
 
     private final TraceTable table;
     private final long[] kinds;
@@ -51,7 +61,7 @@ public final class Background {
                 list.attribute(
                         table,
                         AttributeScope.RESOURCE,
-                        List.of("telemetry.sdk.language"),
+                        List.of(LANGUAGE),
                         language -> DEVICE_LANGUAGES.contains(language) ? language : "");
     }
 

@@ -33,6 +33,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
+
 /**
  * Reads what describes the spans of a table, under the names of {@link Conventions}. Not
  * thread-safe.
@@ -45,7 +48,7 @@ final class SpanTexts {
                             Conventions.ERROR_CODE,
                             Conventions.ERROR_MESSAGE,
                             Conventions.HOST,
-                            Conventions.PORT,
+                            Conventions.PORT, Conventions.IP_ADDRESS, Conventions.IP_PORT, Conventions.MESSAGING_SYSTEM,
                             Conventions.DATABASE_SYSTEM,
                             Conventions.DATABASE_NAME,
                             Conventions.ROUTE,
@@ -87,6 +90,9 @@ final class SpanTexts {
     /** Most spellings are not in a table, and asking it again for each span would be slow. */
     private final Map<List<String>, List<String>> presentKeys = new HashMap<>();
 
+    /** The names of attributes in TraceQL. */
+    private final Table<Scope, String, String> fields = HashBasedTable.create();
+
     /**
      * The value of a field as text.
      *
@@ -122,6 +128,7 @@ final class SpanTexts {
                                 StringField.SPAN_OUTCOME,
                                 StringField.SPAN_STATUS_MESSAGE,
                                 StringField.EVENT_NAME));
+        columns.addAll(Background.COLUMNS);
         for (AttributeScope scope : List.of(AttributeScope.SPAN, AttributeScope.EVENT)) {
             for (String key : table.attributeKeys(scope)) {
                 if (DESCRIBING_KEYS.contains(key)) {
@@ -334,6 +341,11 @@ final class SpanTexts {
         return column.strings().text(column.ids()[event]);
     }
 
+    private String fieldOf(AttributeScope scope, String key) {
+        Scope written = scope == AttributeScope.SPAN ? Scope.SPAN : Scope.EVENT;
+        return fields.row(written).computeIfAbsent(key, _ -> new FieldExpression.Attribute(written, false, key, Position.NONE).text());
+    }
+
     private Value first(AttributeScope scope, int owner, List<String> keys) {
         for (String key : keys) {
             AttributeColumn column = table.attribute(scope, key);
@@ -343,14 +355,7 @@ final class SpanTexts {
                 boolean isNumber = type == ValueType.INT;
                 String text = isNumber ? Long.toString(value) : column.strings().text((int) value);
                 if (!text.isBlank()) {
-                    String field =
-                            new FieldExpression.Attribute(
-                                            scope == AttributeScope.SPAN ? Scope.SPAN : Scope.EVENT,
-                                            false,
-                                            key,
-                                            Position.NONE)
-                                    .text();
-                    return new Value(field, text, isNumber);
+                    return new Value(fieldOf(scope, key), text, isNumber);
                 }
             }
         }
