@@ -104,7 +104,8 @@ final class CallTree {
 
     private static boolean isNoise(WeightedTrace request) {
         TraceDetails details = request.trace().details();
-        return details.request().getBackground() || details.cause().filter(TraceCause::getLacksRoute).isPresent();
+        return details.request().getBackground()
+                || details.cause().filter(TraceCause::getLacksRoute).isPresent();
     }
 
     private void add(CallNode.Side side, WeightedTrace request, boolean isRepresentative) {

@@ -63,8 +63,13 @@ final class ErrorChange {
         boolean isNew =
                 nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());
         // An operation that is new and only refuses has not stopped working.
-        boolean onlyRefuses = isNew && example.filter(visit -> visit.request().outcome() == Outcome.REFUSED).isPresent();
-        double harm = Math.max((onlyRefuses ? HANDLED : FAILURE) * Math.sqrt(Math.max(0, failed)),
+        boolean onlyRefuses =
+                isNew
+                        && example.filter(visit -> visit.request().outcome() == Outcome.REFUSED)
+                                .isPresent();
+        double harm =
+                Math.max(
+                        (onlyRefuses ? HANDLED : FAILURE) * Math.sqrt(Math.max(0, failed)),
                         (more ? HANDLED : Difference.HARMLESS) * Math.abs(after - before));
         return Optional.of(
                 new Difference(

@@ -426,12 +426,21 @@ class ChangesTest {
     @Test
     void aScannerIsNoFindingAndRefusalsRankBelowFailures() throws Exception {
         Call refused = server("gate", 1).with("http.status_code", "404");
-        assertThat(findings(new SpanSource()
-                .add(BEFORE, 40, server("web", 5))
-                .add(NOW, 20, server("web", 5)).add(NOW, 20, server("web", 5).failing("deadlock"))
-                .add(NOW, 40, refused.named("GET"))
-                .add(NOW, 40, refused.named("GET /img/{id}").with("http.route", "/img/{id}"))))
-                .containsExactly("web | web serve: 0% → 50% failed", "gate | gate GET /img/{id}: new, 100% refused; 0 → 24 requests a minute");
+        assertThat(
+                        findings(
+                                new SpanSource()
+                                        .add(BEFORE, 40, server("web", 5))
+                                        .add(NOW, 20, server("web", 5))
+                                        .add(NOW, 20, server("web", 5).failing("deadlock"))
+                                        .add(NOW, 40, refused.named("GET"))
+                                        .add(
+                                                NOW,
+                                                40,
+                                                refused.named("GET /img/{id}")
+                                                        .with("http.route", "/img/{id}"))))
+                .containsExactly(
+                        "web | web serve: 0% → 50% failed",
+                        "gate | gate GET /img/{id}: new, 100% refused; 0 → 24 requests a minute");
     }
 
     @Test

@@ -117,7 +117,8 @@ final class WholeTraceProperties {
                             .as("%s in %s", metrics, window)
                             .isEqualTo(series(truth, metrics, window));
                 }
-                SearchTask sample = task(query + " with (order=`random`)", relates ? some : ALL_TIME, limit);
+                SearchTask sample =
+                        task(query + " with (order=`random`)", relates ? some : ALL_TIME, limit);
                 assertThat(sample(cut, sample))
                         .as("a sample of %s", query)
                         .isEqualTo(sample(truth, sample));

@@ -35,7 +35,8 @@ public final class Background {
     /** The columns that tell devices. */
     static final List<TableColumn> COLUMNS =
             Stream.concat(DEVICE_KEYS.stream(), Stream.of(LANGUAGE))
-                    .<TableColumn>map(key -> new TableColumn.Attribute(AttributeScope.RESOURCE, key, true))
+                    .<TableColumn>map(
+                            key -> new TableColumn.Attribute(AttributeScope.RESOURCE, key, true))
                     .toList();
 
     private final TraceTable table;

@@ -1,5 +1,8 @@
 package io.tempo.core.cause;
 
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
+
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;
@@ -33,9 +36,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-import com.google.common.collect.HashBasedTable;
-import com.google.common.collect.Table;
-
 /**
  * Reads what describes the spans of a table, under the names of {@link Conventions}. Not
  * thread-safe.
@@ -48,7 +48,10 @@ final class SpanTexts {
                             Conventions.ERROR_CODE,
                             Conventions.ERROR_MESSAGE,
                             Conventions.HOST,
-                            Conventions.PORT, Conventions.IP_ADDRESS, Conventions.IP_PORT, Conventions.MESSAGING_SYSTEM,
+                            Conventions.PORT,
+                            Conventions.IP_ADDRESS,
+                            Conventions.IP_PORT,
+                            Conventions.MESSAGING_SYSTEM,
                             Conventions.DATABASE_SYSTEM,
                             Conventions.DATABASE_NAME,
                             Conventions.ROUTE,
@@ -127,7 +130,8 @@ final class SpanTexts {
                         List.of(
                                 StringField.SPAN_OUTCOME,
                                 StringField.SPAN_STATUS_MESSAGE,
-                                StringField.EVENT_NAME));
+                                StringField.EVENT_NAME,
+                                StringField.LINK_SPAN_ID));
         columns.addAll(Background.COLUMNS);
         for (AttributeScope scope : List.of(AttributeScope.SPAN, AttributeScope.EVENT)) {
             for (String key : table.attributeKeys(scope)) {
@@ -343,7 +347,12 @@ final class SpanTexts {
 
     private String fieldOf(AttributeScope scope, String key) {
         Scope written = scope == AttributeScope.SPAN ? Scope.SPAN : Scope.EVENT;
-        return fields.row(written).computeIfAbsent(key, _ -> new FieldExpression.Attribute(written, false, key, Position.NONE).text());
+        return fields.row(written)
+                .computeIfAbsent(
+                        key,
+                        _ ->
+                                new FieldExpression.Attribute(written, false, key, Position.NONE)
+                                        .text());
     }
 
     private Value first(AttributeScope scope, int owner, List<String> keys) {
