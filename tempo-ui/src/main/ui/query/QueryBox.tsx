@@ -1,7 +1,6 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import type { Range } from '../state/range';
-import { complete } from './completion';
 import { traceIdIn } from './conditions';
 import type { Editor } from './editor';
 import type { Mistake } from './mistake';
@@ -30,7 +29,7 @@ export function QueryBox(props: Props) {
   useEffect(() => {
     let opened: Editor | undefined;
     let ended = false;
-    void import('./editor').then(({ openEditor }) => {
+    void Promise.all([import('./editor'), import('./completion')]).then(([{ openEditor }, { complete }]) => {
       const field = plain.current;
       if (ended || !field) {
         return;

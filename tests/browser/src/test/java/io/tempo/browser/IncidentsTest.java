@@ -92,8 +92,7 @@ class IncidentsTest {
 
     @Test
     void errorsNameTheTenantThatViolatesAConstraint(Browser browser) {
-        browser.open(lastHour);
-        browser.click("nav a", "Errors");
+        browser.open(lastHour + "&p=errors");
         browser.see(".error-groups > li:first-child", "The bank did not answer");
         browser.see(".error-groups > li:nth-child(2)", "order_lines_qty_positive");
         browser.click(".error-groups > li:nth-child(2) h2 button", "");
@@ -112,8 +111,7 @@ class IncidentsTest {
 
     @Test
     void handledErrorsDoNotLookLikeFailures(Browser browser) {
-        browser.open(lastHour);
-        browser.click("nav a", "Errors");
+        browser.open(lastHour + "&p=errors");
         browser.click(".error-groups > .handled h2 button", "HTTP 404 from coupons.example");
         browser.click(".error-details dd a", "traces");
         browser.click(".found .badge.handled", "1 handled error");
@@ -123,8 +121,7 @@ class IncidentsTest {
 
     @Test
     void changesNameTheReleaseThatRepeatsAQuery(Browser browser) {
-        browser.open(lastHour);
-        browser.click("nav a", "Explore");
+        browser.open(lastHour + "&p=explore");
         browser.see(".release text", "cart 2.5.0");
         browser.click(".groups thead button", "Change");
         browser.see(".groups tbody tr:first-child", "cart");
@@ -143,8 +140,7 @@ class IncidentsTest {
 
     @Test
     void theSlowestProductPagesAreThoseOfOneProduct(Browser browser) {
-        browser.open(lastHour);
-        browser.enter("#query", "http.route=/products/{id}");
+        browser.open(lastHour + "&q=http.route=/products/%7Bid%7D");
         browser.see("#query", "http.route");
         browser.click("nav a", "Changes");
         browser.click(".against option", "the rest");
