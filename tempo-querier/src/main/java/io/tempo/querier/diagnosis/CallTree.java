@@ -23,6 +23,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The call trees of the traces of two samples, merged into one for each root operation. Work in the
@@ -31,6 +33,7 @@ import java.util.Set;
 final class CallTree {
 
     private final Map<Operation, CallNode> roots = new LinkedHashMap<>();
+    private final Map<Operation, CallNode> restRoots = new LinkedHashMap<>();
     private final SetMultimap<Call, String> callees = HashMultimap.create();
     private final SetMultimap<Call, String> peers = HashMultimap.create();
     private final Map<String, String> maskedPeers = new HashMap<>();
@@ -63,7 +66,7 @@ final class CallTree {
         }
         add(BASELINE, baseline);
         add(CURRENT, current);
-        nodes = depthFirst();
+        nodes = depthFirst(roots);
         currentRequests = current.requests();
     }
 
@@ -72,22 +75,28 @@ final class CallTree {
         return nodes;
     }
 
+    /** With the trees of the {@link Traffic#rests}, which only tests of operations may use. */
+    List<CallNode> nodesWithRests() {
+        return Stream.concat(nodes.stream(), depthFirst(restRoots).stream()).toList();
+    }
+
     double currentRequests() {
         return currentRequests;
     }
 
     private void add(CallNode.Side side, Traffic traffic) {
         Set<TraceId> representatives = traffic.representatives();
+        Predicate<WeightedTrace> isRepresentative =
+                one ->
+                        representatives.contains(one.trace().traceId())
+                                && !(traffic.mayLackParts(one) && lacksCallee(one));
         for (WeightedTrace request : traffic.traces()) {
             // A lone call that is usually answered is a request to a service that is down.
             if (requested.isEmpty() || requested.contains(request.root())) {
-                add(
-                        side,
-                        request,
-                        representatives.contains(request.trace().traceId())
-                                && !(traffic.mayLackParts(request) && lacksCallee(request)));
+                add(roots, side, request, isRepresentative.test(request));
             }
         }
+        traffic.rests().forEach(rest -> add(restRoots, side, rest, isRepresentative.test(rest)));
     }
 
     /**
@@ -108,13 +117,17 @@ final class CallTree {
                 || details.cause().filter(TraceCause::getLacksRoute).isPresent();
     }
 
-    private void add(CallNode.Side side, WeightedTrace request, boolean isRepresentative) {
+    private void add(
+            Map<Operation, CallNode> tops,
+            CallNode.Side side,
+            WeightedTrace request,
+            boolean isRepresentative) {
         List<CallNode> added = new ArrayList<>();
         for (TraceCall call : request.trace().details().calls()) {
             Operation operation = operationOf(rewritten.asNow(call));
             CallNode node =
                     call.getParent() == 0
-                            ? roots.computeIfAbsent(operation, _ -> new CallNode(operation, null))
+                            ? tops.computeIfAbsent(operation, _ -> new CallNode(operation, null))
                             : added.get(call.getParent() - 1).child(operation);
             node.add(side, new Visit(request, call), isRepresentative);
             added.add(node);
@@ -150,10 +163,10 @@ final class CallTree {
         return new Operation(call.service(), call.name(), isEdge ? callee : call.peer(), isEdge);
     }
 
-    private List<CallNode> depthFirst() {
+    private List<CallNode> depthFirst(Map<Operation, CallNode> tops) {
         List<CallNode> order = new ArrayList<>();
         Deque<CallNode> pending = new ArrayDeque<>();
-        roots.values().stream()
+        tops.values().stream()
                 .sorted(
                         Comparator.comparingDouble((CallNode root) -> -root.totalRequests(CURRENT))
                                 .thenComparingInt(root -> -root.requests(BASELINE)))

@@ -146,7 +146,7 @@ final class Differences {
     private static List<OperationNodes> grouped(
             CallTree tree, Function<CallNode, ?> key, Predicate<CallNode> isTested) {
         Collection<List<CallNode>> groups =
-                tree.nodes().stream()
+                tree.nodesWithRests().stream()
                         .collect(groupingBy(key, LinkedHashMap::new, toList()))
                         .values();
         long tests = groups.stream().filter(nodes -> nodes.stream().anyMatch(isTested)).count();

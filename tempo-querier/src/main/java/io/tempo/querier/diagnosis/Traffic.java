@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.partitioningBy;
 import static java.util.stream.Collectors.toCollection;
 
 import io.tempo.core.cause.DetailsHint;
@@ -14,8 +15,11 @@ import io.tempo.core.search.TraceOrder;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The requests of one side of a comparison: its sample without the {@link Fragments}. */
 final class Traffic {
@@ -36,19 +40,26 @@ final class Traffic {
     private final Optional<Calibration> counts;
     private final List<WeightedTrace> all;
     private final List<WeightedTrace> traces;
+    private final List<WeightedTrace> rests;
     private final double uniformShare;
 
     private Traffic(Population population, Optional<Calibration> counts, List<WeightedTrace> all) {
         this.population = population;
         this.counts = counts;
-        this.all = all;
         this.uniformShare =
-                population.census().of(Kind.TRACE).values().stream()
-                        .flatMap(tally -> tally.members().stream())
-                        .mapToDouble(Member::limit)
-                        .min()
-                        .orElse(0);
-        this.traces = new Fragments(population.source().now()).settled(all);
+                population.isScanned()
+                        ? 1
+                        : population.census().of(Kind.TRACE).values().stream()
+                                .flatMap(tally -> tally.members().stream())
+                                .mapToDouble(Member::limit)
+                                .min()
+                                .orElse(0);
+        this.all = all;
+        Map<Boolean, List<WeightedTrace>> isRest =
+                new Fragments(population.source().now())
+                        .settled(all).stream().collect(partitioningBy(isRest(all)));
+        this.traces = isRest.get(false);
+        this.rests = isRest.get(true);
     }
 
     /** Counts a selection, and draws its sample. */
@@ -85,6 +96,22 @@ final class Traffic {
         return new Traffic(population, counts, counts.map(Calibration::traces).orElse(drawn));
     }
 
+    private Predicate<WeightedTrace> isRest(List<WeightedTrace> drawn) {
+        Set<Operation> called =
+                drawn.stream()
+                        .flatMap(one -> one.trace().details().calls().stream())
+                        .filter(call -> call.getParent() > 0)
+                        .map(
+                                call ->
+                                        new Operation(
+                                                call.getServiceName(), call.getName(), "", false))
+                        .collect(toCollection(HashSet::new));
+        return one ->
+                mayLackParts(one)
+                        && !one.trace().details().request().getName().isEmpty()
+                        && called.contains(one.root());
+    }
+
     /** The same without the traces that another side has. */
     Traffic without(Traffic other) throws InterruptedException {
         Set<TraceId> theirs =
@@ -109,6 +136,19 @@ final class Traffic {
         return traces;
     }
 
+    /**
+     * The parts whose caller is probably in a block that has not copied it: they lack their root,
+     * and begin with an operation that other traces show to be called. They are no requests, but
+     * stand for calls of their operations.
+     */
+    Collection<WeightedTrace> rests() {
+        return rests;
+    }
+
+    private List<WeightedTrace> drawnRequests() {
+        return all.stream().filter(isRest(all).negate()).toList();
+    }
+
     /** The estimated number of all requests. */
     double requests() {
         return traces().stream().mapToDouble(WeightedTrace::weight).sum();
@@ -119,8 +159,7 @@ final class Traffic {
      * one.
      */
     boolean mayLackParts(WeightedTrace one) {
-        return !population.isScanned()
-                && TraceOrder.shareUpTo(one.trace().traceId()) > uniformShare;
+        return TraceOrder.shareUpTo(one.trace().traceId()) > uniformShare;
     }
 
     /** The exact number of an operation's spans; 0 if that is not known. */
@@ -130,13 +169,13 @@ final class Traffic {
 
     long storedTraces() {
         return Math.round(
-                all.stream()
+                drawnRequests().stream()
                         .mapToDouble(one -> one.weight() / one.trace().details().adjustedCount())
                         .sum());
     }
 
     SampleSize size() {
-        return SampleSize.of(all);
+        return SampleSize.of(drawnRequests());
     }
 
     /**
@@ -146,7 +185,9 @@ final class Traffic {
     Set<TraceId> representatives() {
         Set<TraceId> kept = new HashSet<>();
         for (List<WeightedTrace> ofRoot :
-                traces().stream().collect(groupingBy(WeightedTrace::root)).values()) {
+                Stream.concat(traces.stream(), rests.stream())
+                        .collect(groupingBy(WeightedTrace::root))
+                        .values()) {
             double usual = Figures.quantile(ofRoot, WeightedTrace::weight, 0.5);
             double credit = 0.5;
             for (WeightedTrace one : ofRoot) {

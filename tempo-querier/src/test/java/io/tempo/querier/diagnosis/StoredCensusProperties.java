@@ -15,6 +15,7 @@ import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.map.MapBuilder;
 import io.tempo.querier.map.ServiceMap;
 
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -142,6 +143,39 @@ class StoredCensusProperties {
         assertThat(map(source, rare).edges())
                 .extracting(ServiceMap.Edge::calls)
                 .containsExactly(1L, 1L, 1L);
+    }
+
+    @Example
+    void aPartWhoseCallerHasNoCopyIsNoRequest() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, USUAL, order("", "", ""))
+                        .add(NOW, USUAL, order("", "", ""));
+        // Small blocks copy a larger share of their traces.
+        Random random = new Random(1);
+        source.inBlocks(
+                one ->
+                        KeyValues.text(one.getResource().getAttributesList(), "service.name")
+                                                .equals("stock")
+                                        && random.nextInt(4) == 0
+                                ? 1 + random.nextInt(60)
+                                : 0);
+
+        ChangeReport changes =
+                source.ask(
+                        traces ->
+                                Changes.between(
+                                        traces,
+                                        RANGE,
+                                        Selection.of("", BEFORE - 1, BEFORE + 98),
+                                        false));
+
+        assertThat(changes.tree())
+                .filteredOn(node -> node.parent() == null)
+                .extracting(ChangeReport.Node::service)
+                .containsExactly("web");
+        assertThat(changes.findings()).isEmpty();
+        assertThat(changes.current().storedTraces()).isEqualTo(USUAL);
     }
 
     private static ServiceMap map(SpanSource source, Selection selection) throws Exception {
