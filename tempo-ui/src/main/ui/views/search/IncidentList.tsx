@@ -8,7 +8,6 @@ import { comparing, INCIDENT_KINDS, periodOf } from '../../parts/incidents';
 import { later } from '../../parts/later';
 import { Problem, Warnings } from '../../parts/Parts';
 import type { Answer } from '../../state/answer';
-import type { Range } from '../../state/range';
 import { change, linkTo, type View } from '../../state/url';
 
 const ErrorDetails = later(() => import('../errors/ErrorDetails').then((view) => view.ErrorDetails));
@@ -79,11 +78,13 @@ function Lines({ incident }: { incident: Incident }) {
   );
 }
 
-/** The group of errors that an incident's line has opened. */
-export function OpenIncident({ incident, range, view }: { incident: Incident; range: Range; view: View }) {
+/** The group of errors that an incident's line has opened, in the time of the incident. */
+export function OpenIncident({ incident, view }: { incident: Incident; view: View }) {
+  const range = { start: Math.floor(incident.startUnixMs / 1000), end: Math.floor(incident.endUnixMs / 1000) + 1 };
+  const during = { start: String(range.start), end: String(range.end) };
   return (
     <section class="open-incident" aria-label="The error of the incident">
-      <ErrorDetails key={view.group} id={incident.cause!.group} query="" range={range} view={view} />
+      <ErrorDetails key={view.group} id={incident.cause!.group} query="" range={range} view={during} />
       <p class="hint">
         {incident.consequences.map((text) => `${visible(text)} · `)}
         <a href={changesLink(incident, view)}>What changed</a>

@@ -2,6 +2,7 @@ import { useMemo } from 'preact/hooks';
 import { incidentsOf } from '../../api/incidents';
 import type { FoundTrace } from '../../api/search';
 
+import { later } from '../../parts/later';
 import { Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { measures } from '../../query/stages';
@@ -11,8 +12,10 @@ import type { Range } from '../../state/range';
 import { change, type View } from '../../state/url';
 import { densityOf, nounOf, type Density } from './density';
 import { Heatmap } from './Heatmap';
-import { IncidentList, OpenIncident } from './IncidentList';
 import { Scatter } from './Scatter';
+
+const IncidentList = later(() => import('./IncidentList').then((view) => view.IncidentList));
+const OpenIncident = later(() => import('./IncidentList').then((view) => view.OpenIncident));
 
 /** Counts all matches of a search that lists only some, once for its chart and its summary. */
 export function useDensity(view: View, range: Range, more: boolean): Answer<Density | undefined> {
@@ -106,8 +109,8 @@ export function Overview({
           <Problem failure={failure} part={`The chart has ${density ? 'less detail' : 'only the listed traces'}`} />
         )}
       </div>
-      <IncidentList answer={found} view={view} />
-      {open && <OpenIncident incident={open} range={searched} view={view} />}
+      {isAsked && <IncidentList answer={found} view={view} />}
+      {open && <OpenIncident incident={open} view={view} />}
     </div>
   );
 }

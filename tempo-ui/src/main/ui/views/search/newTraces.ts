@@ -32,7 +32,9 @@ export function useNewTraces(
       for (let count = 0, wait = EVERY_MILLIS; follows && count < MANY_NEW && !control.signal.aborted;) {
         await pause(wait);
         const began = performance.now();
-        const since = { start: Math.floor(after / 1000), end: rangeOf(view).end };
+        // A listed trace may be from a clock that is ahead.
+        const start = Math.floor(after / 1000);
+        const since = { start, end: Math.max(start + 1, rangeOf(view).end) };
         const request = { query: stagesOf(query).spans || '{ }', range: since, limit: MANY_NEW };
         // After a failure, the next round tries again.
         const traces = await tracesOf(request, control.signal).catch(() => undefined);
