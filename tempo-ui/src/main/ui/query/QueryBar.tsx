@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { ApiError } from '../api/client';
 import { interpret, type Interpretation } from '../api/text';
 import { visible } from '../api/values';
+import { later } from '../parts/later';
 import { Problem } from '../parts/Parts';
 import { Working } from '../parts/Working';
 import { useNotes } from '../state/partial';
@@ -11,12 +12,13 @@ import { rangeOf } from '../state/range';
 import { change, currentView, show, type View } from '../state/url';
 import { Builder } from './Builder';
 import { filterOf } from './conditions';
-import { Library } from './Library';
 import { useCorrection, useMistake } from './mistake';
 import { QueryBox } from './QueryBox';
 import { RangeField } from './RangeField';
 import { isPlain } from './typed';
 import { withWordsFunction } from './words';
+
+const Library = later(() => import('./Library').then((menu) => menu.Library));
 
 /** A query with more characters gets the whole width, and the filters go below it. */
 const SHORT_QUERY = 45;

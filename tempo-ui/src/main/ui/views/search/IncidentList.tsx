@@ -80,7 +80,9 @@ function Lines({ incident }: { incident: Incident }) {
 
 /** The group of errors that an incident's line has opened, in the time of the incident. */
 export function OpenIncident({ incident, view }: { incident: Incident; view: View }) {
-  const range = { start: Math.floor(incident.startUnixMs / 1000), end: Math.floor(incident.endUnixMs / 1000) + 1 };
+  const start = Math.floor(incident.startUnixMs / 1000);
+  // A range includes its last second.
+  const range = { start, end: Math.max(start + 1, Math.ceil(incident.endUnixMs / 1000) - 1) };
   const during = { start: String(range.start), end: String(range.end) };
   return (
     <section class="open-incident" aria-label="The error of the incident">
