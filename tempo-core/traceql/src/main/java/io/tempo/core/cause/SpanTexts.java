@@ -1,5 +1,8 @@
 package io.tempo.core.cause;
 
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
+
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;
@@ -46,6 +49,9 @@ final class SpanTexts {
                             Conventions.ERROR_MESSAGE,
                             Conventions.HOST,
                             Conventions.PORT,
+                            Conventions.IP_ADDRESS,
+                            Conventions.IP_PORT,
+                            Conventions.MESSAGING_SYSTEM,
                             Conventions.DATABASE_SYSTEM,
                             Conventions.DATABASE_NAME,
                             Conventions.ROUTE,
@@ -87,6 +93,9 @@ final class SpanTexts {
     /** Most spellings are not in a table, and asking it again for each span would be slow. */
     private final Map<List<String>, List<String>> presentKeys = new HashMap<>();
 
+    /** The names of attributes in TraceQL. */
+    private final Table<Scope, String, String> fields = HashBasedTable.create();
+
     /**
      * The value of a field as text.
      *
@@ -121,7 +130,9 @@ final class SpanTexts {
                         List.of(
                                 StringField.SPAN_OUTCOME,
                                 StringField.SPAN_STATUS_MESSAGE,
-                                StringField.EVENT_NAME));
+                                StringField.EVENT_NAME,
+                                StringField.LINK_SPAN_ID));
+        columns.addAll(Background.COLUMNS);
         for (AttributeScope scope : List.of(AttributeScope.SPAN, AttributeScope.EVENT)) {
             for (String key : table.attributeKeys(scope)) {
                 if (DESCRIBING_KEYS.contains(key)) {
@@ -334,6 +345,16 @@ final class SpanTexts {
         return column.strings().text(column.ids()[event]);
     }
 
+    private String fieldOf(AttributeScope scope, String key) {
+        Scope written = scope == AttributeScope.SPAN ? Scope.SPAN : Scope.EVENT;
+        return fields.row(written)
+                .computeIfAbsent(
+                        key,
+                        _ ->
+                                new FieldExpression.Attribute(written, false, key, Position.NONE)
+                                        .text());
+    }
+
     private Value first(AttributeScope scope, int owner, List<String> keys) {
         for (String key : keys) {
             AttributeColumn column = table.attribute(scope, key);
@@ -343,14 +364,7 @@ final class SpanTexts {
                 boolean isNumber = type == ValueType.INT;
                 String text = isNumber ? Long.toString(value) : column.strings().text((int) value);
                 if (!text.isBlank()) {
-                    String field =
-                            new FieldExpression.Attribute(
-                                            scope == AttributeScope.SPAN ? Scope.SPAN : Scope.EVENT,
-                                            false,
-                                            key,
-                                            Position.NONE)
-                                    .text();
-                    return new Value(field, text, isNumber);
+                    return new Value(fieldOf(scope, key), text, isNumber);
                 }
             }
         }
