@@ -300,7 +300,7 @@ class QueryCommandTest {
     @Test
     void namesItsParts() {
         assertThat(Outcome.of("query").err())
-                .startsWith("missing subcommand: search, trace, errors, changes, map, tags, values, metrics");
+                .startsWith("missing subcommand: search, trace, incidents, errors, changes, map, tags, values, metrics");
         assertThat(Outcome.of("query", "--help").out()).contains("search", "trace", "tags", "metrics");
     }
 }
