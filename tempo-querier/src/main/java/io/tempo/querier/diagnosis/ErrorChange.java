@@ -5,6 +5,7 @@ import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
 import io.tempo.core.cause.Outcome;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
@@ -52,21 +53,24 @@ final class ErrorChange {
                 || !isConfirmed(nodes, more, traffic)) {
             return Optional.empty();
         }
-        Optional<Visit> example =
-                Visit.typical(
-                        visits(nodes, CURRENT)
-                                .filter(
-                                        visit ->
-                                                visit.isOrigin() == more
-                                                        && (!harms || visit.mayHarm() == more))
-                                .toList());
+        List<Visit> changed =
+                visits(nodes, CURRENT)
+                        .filter(
+                                visit ->
+                                        visit.isOrigin() == more
+                                                && (!harms || visit.mayHarm() == more))
+                        .toList();
+        // Refusals must not hide the failures of the same operation.
+        List<Visit> unrefused = changed.stream().filter(visit -> !isRefused(visit)).toList();
+        boolean hasBoth =
+                more
+                        && Math.min(unrefused.size(), changed.size() - unrefused.size())
+                                >= RankTest.MIN_EVENTS;
+        Optional<Visit> example = Visit.typical(hasBoth ? unrefused : changed);
         boolean isNew =
                 nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());
         // An operation that is new and only refuses has not stopped working.
-        boolean onlyRefuses =
-                isNew
-                        && example.filter(visit -> visit.request().outcome() == Outcome.REFUSED)
-                                .isPresent();
+        boolean onlyRefuses = isNew && example.filter(ErrorChange::isRefused).isPresent();
         double harm =
                 Math.max(
                         (onlyRefuses ? HANDLED : FAILURE) * Math.sqrt(Math.max(0, failed)),
@@ -80,12 +84,17 @@ final class ErrorChange {
                                 + Figures.percent(after)
                                 + example.filter(Visit::isOrigin)
                                         .map(ErrorChange::verb)
-                                        .orElse(" failed"),
+                                        .orElse(" failed")
+                                + (hasBoth ? " or refused" : ""),
                         before,
                         after,
                         0,
                         harm * nodes.reach(node -> node.totalRequests(CURRENT)),
                         example));
+    }
+
+    private static boolean isRefused(Visit visit) {
+        return visit.isCause() && visit.request().outcome() == Outcome.REFUSED;
     }
 
     private static String verb(Visit error) {

@@ -39,6 +39,8 @@ public final class Incidents {
     /** Of a baseline, if its period is shorter. */
     private static final int BASELINE_STEPS = 20;
 
+    private static final int LEAST_BASELINE_STEPS = 3;
+
     /** A step may lack spans until so long after its end. */
     private static final long ARRIVAL_SECONDS = 30;
 
@@ -60,6 +62,9 @@ public final class Incidents {
 
     /** An incident whose consequences are still collected. */
     private record Found(Period period, Incident incident) {}
+
+    /** Steps, without the last. */
+    private record Baseline(int from, int to) {}
 
     private Incidents(TraceSource source, Selection selection, long stepSeconds)
             throws InterruptedException {
@@ -159,7 +164,9 @@ public final class Incidents {
                                     one ->
                                             one.period().overlaps(period)
                                                     && one.isExplainedBy(finding, path))
-                            .max(Comparator.comparingDouble(one -> one.period().score()));
+                            .max(
+                                    Comparator.comparing(Suspect::failsRequests)
+                                            .thenComparingDouble(one -> one.period().score()));
             Optional<Finding> cause =
                     leading.keySet().stream()
                             .filter(
@@ -264,15 +271,41 @@ public final class Incidents {
     private Comparison comparisonOf(Period period) {
         int to = period.isOpen() ? (int) plan.steps() : period.to();
         int margin = to - period.from() > 2 ? 1 : 0;
-        int quietTo = Math.max(period.quietFrom() + 1, period.from() - 1);
-        int quietFrom =
-                Math.max(
-                        period.quietFrom(), quietTo - Math.max(BASELINE_STEPS, to - period.from()));
+        Baseline baseline = baselineOf(period, Math.max(BASELINE_STEPS, to - period.from()));
         return new Comparison(
                 second(period.from() + margin),
                 period.isOpen() ? plan.endSecond() : second(to - margin) - 1,
-                second(Math.min(quietFrom, period.from() - 1)),
-                second(Math.min(quietTo, period.from())) - 1);
+                second(baseline.from),
+                second(baseline.to) - 1);
+    }
+
+    /**
+     * Up to so many steps before a period. They avoid the incidents that ended before it, or else
+     * the recovery from one would be the next.
+     */
+    private Baseline baselineOf(Period period, int length) {
+        int to = Math.min(period.from(), Math.max(period.quietFrom() + 1, period.from() - 1));
+        int from = Math.min(to - 1, Math.max(period.quietFrom(), to - length));
+        List<Period> ended =
+                found.stream()
+                        .map(Found::period)
+                        .filter(
+                                one ->
+                                        !one.isOpen()
+                                                && one.to() <= period.from() + 1
+                                                && one.from() < period.from() - 1)
+                        .sorted(Comparator.comparingInt(Period::to).reversed())
+                        .toList();
+        for (Period earlier : ended) {
+            if (to - earlier.to() > LEAST_BASELINE_STEPS) {
+                from = Math.max(from, earlier.to() + 1);
+            } else if (earlier.from() > LEAST_BASELINE_STEPS && earlier.from() < to) {
+                int steps = to - from;
+                to = earlier.from() - 1;
+                from = Math.max(0, to - steps);
+            }
+        }
+        return new Baseline(from, to);
     }
 
     /** Adds the operations that mostly fail, and did so from their first call on. */
@@ -362,8 +395,12 @@ public final class Incidents {
         jumps.sort(Comparator.comparingDouble(jump -> -jump.period.score()));
         for (Jump jump : jumps) {
             Period period = jump.period;
-            double before = perMinute(jump.counts, period.quietFrom(), period.from());
+            Baseline baseline = baselineOf(period, period.from());
+            double before = perMinute(jump.counts, baseline.from, baseline.to);
             double inside = perMinute(jump.counts, period.from(), period.to());
+            if (!Jumps.isLasting(before, inside)) {
+                continue;
+            }
             String service = series.shownServices().apply(jump.key.service());
             String text =
                     "%s %s: %s → %s requests a minute"

@@ -58,6 +58,11 @@ final class Jumps {
         return periods;
     }
 
+    /** Whether two rates differ as much as those of a period and its baseline. */
+    static boolean isLasting(double before, double inside) {
+        return differs(before, inside, LASTING_FACTOR, inside > before);
+    }
+
     private static boolean differs(double before, double after, double factor, boolean more) {
         return more ? after >= factor * before : factor * after <= before;
     }

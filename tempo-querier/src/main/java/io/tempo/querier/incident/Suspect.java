@@ -44,6 +44,11 @@ record Suspect(
         return service.equals(shownService) || Services.nameIn(service).equals(shownService);
     }
 
+    /** Whether it is of errors that fail requests, which are worse than refusals. */
+    boolean failsRequests() {
+        return error.filter(group -> group.failed() > 0).isPresent();
+    }
+
     long inside() {
         return Math.round(
                 Arrays.stream(counts, period.from(), period.isOpen() ? counts.length : period.to())

@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.incident.IncidentReport;
 import io.tempo.querier.incident.IncidentReport.Incident;
 import io.tempo.querier.incident.Incidents;
 
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -89,6 +91,35 @@ class IncidentProperties {
                                 }
                             });
         }
+    }
+
+    @Example
+    void refusalsHideNoFailureAndARecoveryIsNoIncident() throws Exception {
+        Call mail = server("mail", 1).named("send");
+        SpanSource source = new SpanSource();
+        for (long second = 1000; second < 1000 + 40 * 60; second += 60) {
+            boolean isDown = second >= 1000 + 7 * 60 && second < 1000 + 25 * 60;
+            source.add(second, isDown ? 4 : 40, server("web", 5, mail))
+                    .add(second, isDown ? 10 : 0, server("web", 5).failing("disk full"))
+                    .add(second, isDown ? 26 : 0, server("web", 5).with("http.status_code", "429"));
+        }
+
+        IncidentReport report =
+                source.ask(
+                        traces ->
+                                Incidents.find(
+                                        traces,
+                                        Selection.of("", 1000 + 4 * 60, 999 + 40 * 60),
+                                        60));
+
+        assertThat(report.incidents())
+                .singleElement()
+                .satisfies(
+                        one -> {
+                            assertThat(one.text()).contains("90% failed or refused");
+                            assertThat(one.cause().message()).isEqualTo("disk full");
+                            assertThat(one.ongoing()).isFalse();
+                        });
     }
 
     private static SpanSource traffic(Random random, Planted planted, long from, long to) {

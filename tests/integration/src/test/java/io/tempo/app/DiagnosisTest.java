@@ -250,6 +250,13 @@ class DiagnosisTest {
         JsonNode outage = client.json("/api/incidents?" + minutes(25, 17)).at("/incidents/0");
         assertThat(outage.path("kind").asText()).isEqualTo("errors");
         assertThat(outage.path("service").asText()).isEqualTo("payment");
+        // Fewer mails follow from the outage, so their return to normal is no incident.
+        assertThat(
+                        client.json("/api/incidents?" + ALL)
+                                .path("incidents")
+                                .findValuesAsText("service"))
+                .contains("payment", "cart")
+                .doesNotContain("mail");
 
         String text = outage.path("text").asText();
         assertThat(command("incidents").replace("->", "→"))
