@@ -55,7 +55,8 @@ final class SegmentCompleter {
                 tasks.submit(segment.isSmall(), () -> run(tenant, segment));
             }
         }
-        if (!isUnderPressure(tenant) && isIndexing.compareAndSet(false, true)) {
+        // It takes the place of a writer, so it must not bring the pressure back.
+        if (!context.memory().isNearlyFull() && !isUnderPressure(tenant) && isIndexing.compareAndSet(false, true)) {
             List<LocalBlock> skipped = tenant.blocks().takeUnindexed();
             if (skipped.isEmpty()) {
                 isIndexing.set(false);

@@ -51,6 +51,15 @@ public final class DetailsReader {
 
     /** The details of a trace, by its position in the table. */
     public TraceDetails read(int trace) {
+        return read(trace, true);
+    }
+
+    /** Likewise, without the calls and the chains of errors, which counts do not need. */
+    public TraceDetails readOrigins(int trace) {
+        return read(trace, false);
+    }
+
+    private TraceDetails read(int trace, boolean withPaths) {
 
         texts.readAhead();
         SpanTree tree = new SpanTree(table, trace);
@@ -75,7 +84,7 @@ public final class DetailsReader {
             if (span != cause.span()) {
                 count++;
                 if (max > 0) {
-                    add(describe(tree, cause, span), others, max);
+                    add(describe(tree, cause, span, withPaths), others, max);
                 }
             }
         }
@@ -84,27 +93,15 @@ public final class DetailsReader {
                 request(tree),
                 cause.span() == SpanTree.NONE
                         ? Optional.empty()
-                        : Optional.of(describe(tree, cause, cause.span())),
+                        : Optional.of(describe(tree, cause, cause.span(), withPaths)),
                 List.copyOf(others.values()),
                 count,
                 texts.httpStatus(tree.roots()[0]),
                 switch (hint) {
                     case CALLS -> CallPaths.of(tree, texts, cause);
-                    case ERRORS -> CallPaths.failedOperations(tree, texts);
+                    case ERRORS -> withPaths ? CallPaths.failedOperations(tree, texts) : List.of();
                     case CAUSE -> List.of();
                 });
-    }
-
-    /**
-     * The spans of a trace in which errors began, by their rows in the table, each with its key.
-     * The reader must be one for {@link DetailsHint#ERRORS}.
-     */
-    public Map<Integer, ErrorKey> errorKeys(int trace) {
-        SpanTree tree = new SpanTree(table, trace);
-        Cause cause = new Cause(tree, texts);
-        Map<Integer, ErrorKey> keys = new LinkedHashMap<>();
-        cause.origins().forEach(span -> keys.put(span, ErrorKey.of(describe(tree, cause, span))));
-        return keys;
     }
 
     private String service(int span) {
@@ -127,7 +124,7 @@ public final class DetailsReader {
         }
     }
 
-    private TraceCause describe(SpanTree tree, Cause cause, int span) {
+    private TraceCause describe(SpanTree tree, Cause cause, int span, boolean withChain) {
         SpanError own = SpanError.of(tree, texts, span);
         TraceCause.Builder error = own.toProto(hint == DetailsHint.ERRORS);
         List<SpanError> above = cause.above(span);
@@ -135,7 +132,7 @@ public final class DetailsReader {
             ErrorChain.reasonFor(own, above, texts)
                     .ifPresent(reason -> error.setMessage(SpanError.cut(reason)));
         }
-        if (hint == DetailsHint.ERRORS) {
+        if (hint == DetailsHint.ERRORS && withChain) {
             above.stream()
                     .filter(call -> tree.isOutgoing(call.span()))
                     .limit(MAX_ERRORS_SHOWN)

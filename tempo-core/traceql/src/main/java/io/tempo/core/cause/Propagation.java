@@ -173,7 +173,7 @@ final class Propagation {
     }
 
     private boolean isCleanup(int span) {
-        return CLEANUP.matcher(texts.name(span)).find()
+        return texts.mentions(texts.name(span), CLEANUP)
                 || CLEANUP.matcher(texts.statement(span)).lookingAt()
                 || isSettlement(span);
     }
@@ -182,7 +182,7 @@ final class Propagation {
         int parent = tree.parent(span);
         return parent != NONE
                 && tree.is(parent, SpanKind.CONSUMER)
-                && SETTLEMENT.matcher(texts.name(span)).find();
+                && texts.mentions(texts.name(span), SETTLEMENT);
     }
 
     private void examine(int span) {
@@ -397,9 +397,24 @@ final class Propagation {
         if (Arrays.stream(siblings).noneMatch(failures::containsKey)) {
             return failed;
         }
+        // Describing a call is costly, and only one with the name of a failed call can be its
+        // retry.
+        Set<String> failedNames = new HashSet<>();
+        for (int span : siblings) {
+            if (failures.containsKey(span)) {
+                failedNames.add(texts.name(span));
+            }
+        }
         Map<Call, Integer> lastSuccess = new HashMap<>();
         for (int i = siblings.length - 1; i >= 0; i--) {
             int span = siblings[i];
+            if (lastSuccess.isEmpty() && failures.containsKey(span)) {
+                failed.add(failures.get(span));
+                continue;
+            }
+            if (!failedNames.contains(texts.name(span))) {
+                continue;
+            }
             Call call = callOf(span);
             Integer success = lastSuccess.get(call);
             if (!failures.containsKey(span)) {

@@ -115,7 +115,9 @@ final class SpanError {
     private void readCode() {
         hasException = hasText();
         Value errorType = texts.ofSpan(span, List.of(Conventions.ERROR_TYPE));
-        if (!hasException && CLASS_NAME.matcher(errorType.text()).matches()) {
+        if (!hasException
+                && errorType.isPresent()
+                && CLASS_NAME.matcher(errorType.text()).matches()) {
             type = errorType;
         }
         Value result = texts.ofSpan(span, Conventions.RESULT);
@@ -262,7 +264,9 @@ final class SpanError {
     }
 
     private boolean mentions(Pattern words) {
-        return Stream.of(code, type.text(), message.text()).anyMatch(words.asPredicate());
+        return texts.mentions(code, words)
+                || texts.mentions(type.text(), words)
+                || texts.mentions(message.text(), words);
     }
 
     /**

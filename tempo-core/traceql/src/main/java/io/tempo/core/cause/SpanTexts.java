@@ -71,6 +71,8 @@ final class SpanTexts {
                     .flatMap(List::stream)
                     .collect(Collectors.toUnmodifiableSet());
 
+    private static final int MAX_MENTIONS = 4096;
+
     private static final String GRPC = "gRPC";
 
     private static final Pattern WORK_FAILED =
@@ -92,6 +94,10 @@ final class SpanTexts {
 
     /** Most spellings are not in a table, and asking it again for each span would be slow. */
     private final Map<List<String>, List<String>> presentKeys = new HashMap<>();
+
+    private final Map<Mention, Boolean> mentions = new HashMap<>();
+
+    private record Mention(String text, Pattern words) {}
 
     /** The names of attributes in TraceQL. */
     private final Table<Scope, String, String> fields = HashBasedTable.create();
@@ -141,6 +147,18 @@ final class SpanTexts {
             }
         }
         table.readAhead(columns);
+    }
+
+    /**
+     * Whether a text has a match of a pattern. In an outage, the same texts come again and again.
+     */
+    boolean mentions(String text, Pattern words) {
+        if (mentions.size() > MAX_MENTIONS) {
+            mentions.clear();
+        }
+        return !text.isEmpty()
+                && mentions.computeIfAbsent(
+                        new Mention(text, words), _ -> words.matcher(text).find());
     }
 
     /** As it was sent. */

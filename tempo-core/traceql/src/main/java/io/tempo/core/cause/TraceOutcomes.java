@@ -1,5 +1,7 @@
 package io.tempo.core.cause;
 
+import com.google.common.collect.MapMaker;
+
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
@@ -8,7 +10,9 @@ import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.SpanOutcome;
 
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -30,10 +34,25 @@ public final class TraceOutcomes {
                                                     : outcome.word())
                             .toArray(String[]::new));
 
+    /** The census and the rollup of an index need the outcomes of the same table. */
+    private static final Map<TraceTable, StringColumn> KNOWN = new MapMaker().weakKeys().makeMap();
+
     private TraceOutcomes() {}
+
+    /** Spares the next {@link #compute} of a table its work; there is an outcome for each trace. */
+    public static void remember(TraceTable table, Outcome[] outcomes) {
+        KNOWN.put(
+                table,
+                new StringColumn(
+                        Arrays.stream(outcomes).mapToInt(Outcome::ordinal).toArray(), WORDS));
+    }
 
     /** A column with a row for each trace. */
     public static StringColumn compute(TraceTable table) {
+        StringColumn known = KNOWN.remove(table);
+        if (known != null) {
+            return known;
+        }
         int[] ids = new int[table.traceCount()];
         int[] withErrors = withErrors(table);
         if (withErrors.length > 0) {

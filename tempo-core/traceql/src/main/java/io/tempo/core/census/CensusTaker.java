@@ -11,6 +11,7 @@ import io.tempo.core.cause.DetailsReader;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.cause.TraceOutcomes;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.ParentResolver;
@@ -36,6 +37,7 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
@@ -95,6 +97,7 @@ public final class CensusTaker {
     private final IntFunction<SpanOutcome> outcomes;
     private final StringColumn traceStates;
     private final double[] adjustedCounts;
+    private final Outcome[] traceOutcomes;
     private final Services services;
     private final Supplier<Operations> operations;
     private final Supplier<Dependencies> dependencies;
@@ -137,6 +140,7 @@ public final class CensusTaker {
         outcomes = SpanOutcomes.of(table);
         traceStates = table.strings(StringField.SPAN_TRACE_STATE);
         adjustedCounts = new double[traceStates.strings().size()];
+        traceOutcomes = new Outcome[table.traceCount()];
         services = new Services(table);
         operations = Suppliers.memoize(() -> new Operations(table));
         dependencies = Suppliers.memoize(() -> new Dependencies(table, new NameList()));
@@ -169,6 +173,9 @@ public final class CensusTaker {
             }
         }
         addErrors(withErrors.build().toArray());
+        if (judges && Arrays.stream(traceOutcomes).allMatch(Objects::nonNull)) {
+            TraceOutcomes.remember(table, traceOutcomes);
+        }
     }
 
     private boolean mayCount(int trace) {
@@ -239,6 +246,7 @@ public final class CensusTaker {
     }
 
     private void addTop(int trace, Outcome outcome) {
+        traceOutcomes[trace] = outcome;
         int top = topOf(trace);
         if (plan.counts(Kind.TRACE) && plan.covers(second(top))) {
             add(Kind.TRACE, census.tally(Stratum.TRACES), 0, second(top), 0);
@@ -281,7 +289,7 @@ public final class CensusTaker {
         selected.readAhead(DetailsReader.COLUMNS);
         DetailsReader reader = new DetailsReader(selected, DetailsHint.ERRORS);
         for (int i = 0; i < traces.length; i++) {
-            TraceDetails details = reader.read(i);
+            TraceDetails details = reader.readOrigins(i);
             begin(traces[i]);
             addTop(traces[i], details.outcome());
             if (plan.counts(Kind.ERROR)) {

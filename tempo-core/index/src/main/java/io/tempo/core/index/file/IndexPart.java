@@ -32,7 +32,8 @@ public interface IndexPart {
     /** Passes a row group to builders. Each attribute is decoded once, and released afterwards. */
     static void addRowGroup(List<Builder> builders, int rowGroup, TraceTable table, IndexWriter out)
             throws IOException {
-        for (Builder builder : builders) {
+        // The sample is the last part, and finds the outcomes of traces for the rollup.
+        for (Builder builder : builders.reversed()) {
             builder.add(rowGroup, table);
         }
         table.releaseIntrinsics();
