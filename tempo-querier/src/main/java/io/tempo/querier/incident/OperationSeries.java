@@ -105,11 +105,22 @@ final class OperationSeries {
                                                                 key.operation,
                                                                 Optional.empty(),
                                                                 period,
-                                                                key.isEntry
-                                                                        ? calls.weighted
-                                                                        : entries.get(
-                                                                                key.service)))));
+                                                                requestsOf(key, calls)))));
         return suspects;
+    }
+
+    /**
+     * The requests that reached an operation. Of an inner one this is an upper bound: a request may
+     * call it several times, or not at all.
+     */
+    private double[] requestsOf(Key key, Calls calls) {
+        if (key.isEntry) {
+            return calls.weighted;
+        }
+        double[] served = entries.get(key.service);
+        double[] requests = new double[steps];
+        Arrays.setAll(requests, step -> Math.min(calls.weighted[step], served[step]));
+        return requests;
     }
 
     /** The periods in which a group had more errors, for each call of its operation. */

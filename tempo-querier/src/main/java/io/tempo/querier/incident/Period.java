@@ -11,10 +11,11 @@ package io.tempo.querier.incident;
  */
 record Period(int from, int to, boolean isOpen, int quietFrom, double score) {
 
-    /** Whether both begin and end at about the same steps. */
+    /** Whether both share a step, and begin and end at about the same steps. */
     boolean resembles(Period other) {
         int tolerance = 1 + Math.min(to - from, other.to - other.from) / 5;
-        return Math.abs(from - other.from) <= tolerance
+        return overlaps(other)
+                && Math.abs(from - other.from) <= tolerance
                 && ((isOpen && other.isOpen) || Math.abs(to - other.to) <= tolerance);
     }
 

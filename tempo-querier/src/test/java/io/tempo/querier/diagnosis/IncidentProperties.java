@@ -122,6 +122,45 @@ class IncidentProperties {
                         });
     }
 
+    @Example
+    void anIncidentHidesNoneInTheNextStep() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int step = 0; step < 20; step++) {
+            source.add(1200 + 60 * step, 40, server("web", 5).failing(step == 18 ? "locked" : ""))
+                    .add(1200 + 60 * step, 30, server("pdf", 5).failing(step == 19 ? "full" : ""));
+        }
+
+        assertThat(inTwentyMinutes(source))
+                .extracting(Incident::service)
+                .containsExactly("pdf", "web");
+    }
+
+    @Example
+    void aDelayHitsOnlyTheRequestsThatReachIt() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int step = 0; step < 20; step++) {
+            Call routing = server("routing", step >= 15 ? 400 : 50);
+            // The client span varies least, so its delay is the clearest.
+            Call cached = server("routing", step % 2 == 0 ? 1 : 2);
+            source.add(1200 + 60 * step, 20, server("web", 5, client("web", 1, routing)))
+                    .add(
+                            1200 + 60 * step,
+                            2,
+                            server("web", step % 2 == 0 ? 1 : 200, client("web", 30, cached)))
+                    .add(1200 + 60 * step, 50, server("web", 5).named("other"));
+        }
+
+        assertThat(inTwentyMinutes(source))
+                .singleElement()
+                .extracting(Incident::requests)
+                .isEqualTo(5 * 22L);
+    }
+
+    private static List<Incident> inTwentyMinutes(SpanSource source) throws Exception {
+        return source.ask(traces -> Incidents.find(traces, Selection.of("", 1200, 2399), 60))
+                .incidents();
+    }
+
     private static SpanSource traffic(Random random, Planted planted, long from, long to) {
         SpanSource source = new SpanSource();
         for (long second = START - 6 * STEP; second < START + DAY; second += 60) {
