@@ -3,6 +3,7 @@ package io.tempo.livestore;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanCopier;
 import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.TraceId;
@@ -145,6 +146,17 @@ final class LiveSnapshot implements LivePart {
             }
             return shared;
         }
+    }
+
+    /** Sorts only the spans of these traces. */
+    @Override
+    public Optional<TraceTable> table(TraceIds ids) {
+        SpanColumns columns = columns();
+        int[] traces = IntStream.range(0, traceCount).filter(trace -> ids.contains(columns.traceId(trace))).toArray();
+        return Optional.of(traces)
+                .filter(some -> some.length > 0)
+                .<TraceTable>map(some -> new SpanTable(columns, TraceLayout.of(columns, some)))
+                .filter(table -> table.traceCount() > 0);
     }
 
     @Override

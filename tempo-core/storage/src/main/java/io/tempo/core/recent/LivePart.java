@@ -6,6 +6,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * Spans in memory, as they were when the view was opened. If only views still hold them and ingest
@@ -19,6 +20,13 @@ public non-sealed interface LivePart extends RecentPart {
 
     /** The traces as a table, made now; for one thread. */
     TraceTable table();
+
+    /** Those of some traces that it has, as a table; empty if it has none. For one thread. */
+    default Optional<TraceTable> table(TraceIds ids) {
+        TraceTable all = table();
+        int[] rows = IntStream.range(0, all.traceCount()).filter(row -> ids.contains(all.traceId(row))).toArray();
+        return rows.length == 0 ? Optional.empty() : Optional.of(all.select(rows));
+    }
 
     /**
      * The traces that it had, if it was evicted. What {@link #readable} gives instead can have more,

@@ -39,6 +39,6 @@ record LivePlace(LivePart part) implements Place {
         if (!(now instanceof LivePart live)) {
             return Place.of(now).parts(ids, gate);
         }
-        return Optional.of(PartSource.select(live.table(), ids).stream().toList());
+        return Optional.of(live.table(ids).stream().toList());
     }
 }

@@ -8,7 +8,6 @@ import io.tempo.core.parquet.ReadGate;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
 
 /** Reads the parts that one {@link Place} has of some traces. */
 public interface PartSource {
@@ -22,13 +21,4 @@ public interface PartSource {
      * @return empty if they are too large to be read at once
      */
     Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException;
-
-    /** Those of some traces that a table has; empty if it has none. */
-    static Optional<TraceTable> select(TraceTable table, TraceIds ids) {
-        int[] rows =
-                IntStream.range(0, table.traceCount())
-                        .filter(row -> ids.contains(table.traceId(row)))
-                        .toArray();
-        return rows.length == 0 ? Optional.empty() : Optional.of(table.select(rows));
-    }
 }
