@@ -56,7 +56,7 @@ final class ExcerptedPlace implements PartSource {
         List<TraceTable> tables = new ArrayList<>();
         TraceIds.Builder found = new TraceIds.Builder();
         for (ParquetFile copy : index.fetch(claimExcerpts(ids, gate), gate)) {
-            PartSource.select(block.table(copy, gate), ids).ifPresent(tables::add);
+            block.table(copy, gate).only(ids).ifPresent(tables::add);
         }
         for (TraceTable table : tables) {
             IntStream.range(0, table.traceCount()).mapToObj(table::traceId).forEach(found::add);

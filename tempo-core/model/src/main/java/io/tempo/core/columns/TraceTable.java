@@ -2,6 +2,7 @@ package io.tempo.core.columns;
 
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.model.ValueType;
 
 import java.util.BitSet;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Traces as columns, the shape that TraceQL is evaluated on: some live spans, or a row group of a
@@ -320,4 +322,11 @@ public interface TraceTable {
      * @param services service names, "" included
      */
     record ServiceStats(String[] services, int[] spanCounts, int[] errorCounts) {}
+
+    /** Those of some traces that this table has; empty if it has none. */
+    default Optional<TraceTable> only(TraceIds ids) {
+        int[] rows =
+                IntStream.range(0, traceCount()).filter(row -> ids.contains(traceId(row))).toArray();
+        return rows.length == 0 ? Optional.empty() : Optional.of(select(rows));
+    }
 }

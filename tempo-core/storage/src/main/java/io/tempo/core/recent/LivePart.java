@@ -6,7 +6,6 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 
 import java.util.Optional;
-import java.util.stream.IntStream;
 
 /**
  * Spans in memory, as they were when the view was opened. If only views still hold them and ingest
@@ -23,9 +22,7 @@ public non-sealed interface LivePart extends RecentPart {
 
     /** Those of some traces that it has, as a table; empty if it has none. For one thread. */
     default Optional<TraceTable> table(TraceIds ids) {
-        TraceTable all = table();
-        int[] rows = IntStream.range(0, all.traceCount()).filter(row -> ids.contains(all.traceId(row))).toArray();
-        return rows.length == 0 ? Optional.empty() : Optional.of(all.select(rows));
+        return table().only(ids);
     }
 
     /**
