@@ -94,7 +94,7 @@ class SpanFieldsProperties {
                     expected.stream()
                             .filter(a -> a.getKey().equals(name))
                             .map(KeyValue::getValue)
-                            .findFirst()
+                            .reduce((first, last) -> last)
                             .orElse(null);
             assertThat(read.has(key)).isEqualTo(value != null);
             assertValue(read.get(key), value == null ? AnyValue.getDefaultInstance() : value);
