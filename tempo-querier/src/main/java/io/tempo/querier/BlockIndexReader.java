@@ -1,6 +1,8 @@
 package io.tempo.querier;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.excerpt.Excerpt;
@@ -12,11 +14,14 @@ import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.tasks.Warnings;
+import io.tempo.core.traceql.metrics.FlatComparison;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -86,6 +91,35 @@ final class BlockIndexReader {
         Optional<StoredSample> sample = read(SamplePart::open);
         gate.afterRead();
         return sample;
+    }
+
+    /** Some copies of the block's sample; empty if the index cannot be read. */
+    Optional<SpanTable> read(StoredSample sample, TraceIds traces, ReadGate gate) {
+        gate.beforeRead(sample.bytes(traces));
+        Optional<SpanColumns> columns = read(index -> Optional.of(sample.read(index, traces)));
+        gate.afterRead();
+        return columns.map(SpanTable::new);
+    }
+
+    /** The block's sample for a comparison; it has no traces if it cannot be read. */
+    FlatComparison.Copies copies(ReadGate gate) {
+        Optional<StoredSample> sample = sample(gate);
+        return new FlatComparison.Copies() {
+            @Override
+            public double share() {
+                return sample.map(stored -> stored.census().plan().leastShare()).orElse(0.0);
+            }
+
+            @Override
+            public boolean has(TraceId trace) {
+                return sample.isPresent() && sample.get().hasCopy(trace);
+            }
+
+            @Override
+            public Optional<SpanTable> read(TraceIds traces) {
+                return BlockIndexReader.this.read(sample.orElseThrow(), traces, gate);
+            }
+        };
     }
 
     /** The excerpts of the block's row groups. */

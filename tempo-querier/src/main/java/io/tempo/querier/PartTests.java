@@ -30,8 +30,7 @@ final class PartTests {
     PartTests(Task.OfTables<?> task, TraceSubset subset) {
         // A live-store may have several parts of a trace, and other queries join beside their
         // scans.
-        boolean isUsed =
-                task instanceof SearchTask && !subset.joinsRecent() && subset.sample().isAll();
+        boolean isUsed = task instanceof SearchTask && !subset.joinsRecent();
         this.split = isUsed ? subset.without() : TraceIds.NONE;
         this.filters = split.isEmpty() ? List.of() : filtersOf(task);
         for (int test = 0; test <= filters.size(); test++) {

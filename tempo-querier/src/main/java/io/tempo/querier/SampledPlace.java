@@ -1,8 +1,6 @@
 package io.tempo.querier;
 
 import io.tempo.core.columns.Bounds;
-import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.sample.StoredSample;
 import io.tempo.core.model.TraceIds;
@@ -54,7 +52,7 @@ final class SampledPlace implements PartSource {
             if (copied.size() > 1 && sample.bytes(copied) > TraceBatches.MAX_BYTES) {
                 return Optional.empty();
             }
-            if (copied.isEmpty() || read(sample, copied, gate).map(tables::add).isPresent()) {
+            if (copied.isEmpty() || index.read(sample, copied, gate).map(tables::add).isPresent()) {
                 rest =
                         ids.filter(
                                 id ->
@@ -69,13 +67,5 @@ final class SampledPlace implements PartSource {
             tables.addAll(block.parts(rest, gate).orElseThrow());
         }
         return Optional.of(tables);
-    }
-
-    /** Empty if the index cannot be read. */
-    private Optional<SpanTable> read(StoredSample sample, TraceIds traces, ReadGate gate) {
-        gate.beforeRead(sample.bytes(traces));
-        Optional<SpanColumns> columns = index.read(file -> Optional.of(sample.read(file, traces)));
-        gate.afterRead();
-        return columns.map(SpanTable::new);
     }
 }

@@ -24,7 +24,6 @@ import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.TableVisitor;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.job.TraceSubset;
 
 import java.util.BitSet;
 import java.util.Comparator;
@@ -83,17 +82,13 @@ final class ScanPlanner {
     /** The flat table's view of one of the {@link #filters}. */
     private record Probe(int filter, FlatScan scan) {}
 
-    ScanPlanner(
-            Task.OfTables<?> task,
-            TraceSubset subset,
-            JobResources job,
-            PartTests partTests,
-            SearchStats stats) {
+    ScanPlanner(Task.OfTables<?> task, JobResources job, PartTests partTests, SearchStats stats) {
+
         this.task = task;
         this.job = job;
         this.partTests = partTests;
         this.stats = stats;
-        this.flatQuery = task.flatQuery().filter(_ -> subset.sample().isAll());
+        this.flatQuery = task.flatQuery();
         this.filters = task.canFail() ? List.of() : PartTests.pipelinesOf(task);
         this.flatFilters = filters.stream().map(FlatQuery::ofConditions).toList();
     }

@@ -23,7 +23,6 @@ import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.TableVisitor;
@@ -79,7 +78,7 @@ final class TableRun {
         this.subset = subset;
         this.partTests = new PartTests(task, subset);
         this.literal = LiteralSearch.of(task.partFilters());
-        this.planner = new ScanPlanner(task, subset, job, partTests, stats);
+        this.planner = new ScanPlanner(task, job, partTests, stats);
         this.visitor = task.begin(job);
         skip(subset.without());
         this.job = job;
@@ -133,7 +132,7 @@ final class TableRun {
         switch (now) {
             case LivePart live ->
                     scanOrDivide(
-                            _ -> sampled(live.table()), LIVE_SPAN_BYTES * live.spanCount(), false);
+                            _ -> live.table(), LIVE_SPAN_BYTES * live.spanCount(), false);
             case BlockPart block ->
                     visit(new Scope.LocalBlock(block, 0, block.rowGroupCount()));
         }
@@ -233,17 +232,17 @@ final class TableRun {
                 case ScanPlanner.Flat(FlatScan scan, _) -> {
                     scan.readAhead(task.startNanos(), task.endNanos());
                     job.begin(Purpose.SCAN, scan.memoryBytes());
-                    visitor.visit(scan, block.meta());
+                    visitor.visit(scan, block.meta(), () -> index.copies(job));
                     stats.add(table.traceCount(), scan.spans(), scan.bytesRead());
                     count(table);
                 }
                 case ScanPlanner.Few(BitSet traces, _) when traces.isEmpty() -> count(table);
                 case ScanPlanner.Few(BitSet traces, _) -> {
-                    int[] rows = sampled(block, rowGroup, traces);
-                    return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
+                    int[] rows = traces.stream().toArray();
+return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
                 }
                 case ScanPlanner.Excerpted(Excerpt excerpt, BitSet traces) -> {
-                    int[] rows = sampled(block, rowGroup, traces);
+                    int[] rows = traces.stream().toArray();
                     return Optional.of(gate -> table(block, index, excerpt, rows, gate));
                 }
                 case ScanPlanner.Scan _ -> {
@@ -260,15 +259,10 @@ final class TableRun {
     }
 
     /** The job's traces in some stripes of a row group; as {@link Opener}. */
-    private TraceTable table(BlockReader block, int rowGroup, Stripes stripes, ReadGate gate) {
+    private static TraceTable table(BlockReader block, int rowGroup, Stripes stripes, ReadGate gate) {
         int from = stripes.fromRow(block.rows(rowGroup));
         int to = stripes.toRow(block.rows(rowGroup));
-        if (subset.sample().isAll()) {
-            return from == to ? null : block.table(rowGroup, from, to, gate);
-        }
-        BitSet rows = new BitSet();
-        rows.set(from, to);
-        return select(block.table(rowGroup, gate), sampled(block, rowGroup, rows));
+        return from == to ? null : block.table(rowGroup, from, to, gate);
     }
 
     /** Some rows of a row group from its excerpt, or from the block if that cannot be read. */
@@ -279,25 +273,6 @@ final class TableRun {
                 ? select(block.table(excerpt.rowGroup(), gate), rows)
                 : block.table(copy.getFirst(), gate)
                         .select(Arrays.stream(rows).map(excerpt::positionOf).toArray());
-    }
-
-    /** Those of some rows of a row group that are in the job's sample. */
-    private int[] sampled(BlockReader block, int rowGroup, BitSet rows) {
-        if (subset.sample().isAll()) {
-            return rows.stream().toArray();
-        }
-        long seed = block.meta().endNanos() + block.meta().size() + rowGroup;
-        return Arrays.stream(subset.sample().rows(block.rows(rowGroup), seed))
-                .filter(rows::get)
-                .toArray();
-    }
-
-    private TraceTable sampled(TraceTable live) {
-        SampleRange sample = subset.sample();
-        IntStream all = IntStream.range(0, live.traceCount());
-        return sample.isAll()
-                ? live
-                : select(live, all.filter(trace -> sample.contains(live.traceId(trace))).toArray());
     }
 
     private static TraceTable select(TraceTable table, int[] rows) {
@@ -313,11 +288,11 @@ final class TableRun {
         skip(subset.without().union(split));
         wanted.forEach(this::visit);
         skip(TraceIds.NONE);
-        TraceIds drawn = split.filter(subset.sample()::contains);
+        
         join(
                 TraceBatches.shares(
                         places,
-                        byPart.stream().map(own -> own.filter(drawn::contains)).toList()));
+                        byPart.stream().map(own -> own.filter(split::contains)).toList()));
     }
 
     /** Looks at the parts of some traces as a block has them. */

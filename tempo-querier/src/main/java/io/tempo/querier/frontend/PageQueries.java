@@ -15,7 +15,6 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -110,9 +109,7 @@ public final class PageQueries {
                         task, session.select(task), session.config().metrics().targetBytesPerJob());
         SplitTraces split = new SplitTraces(session, task);
         split.findAll();
-        return Stream.concat(
-                        split.joins(SampleRange.ALL).stream(),
-                        scans.stream().flatMap(split::without))
+        return Stream.concat(split.joins().stream(), scans.stream().flatMap(split::without))
                 .toList();
     }
 

@@ -191,7 +191,7 @@ public final class ResultCache {
                 traces.putInt(share.traces().size()).putBytes(share.traces().toBytes());
             }
         }
-        return List.of(question, job.subset().sample(), traces.hash());
+        return List.of(question, traces.hash());
     }
 
     private boolean isCached(Job job) {

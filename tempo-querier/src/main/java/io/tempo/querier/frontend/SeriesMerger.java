@@ -31,9 +31,9 @@ final class SeriesMerger implements Merger {
     private static final int LOCAL_INDEXES_AT_A_TIME = 32;
 
     private final QuerySession session;
-    private final SeriesTask task;
     private final int maxSeries;
-    private final PartialSeries all;
+    private SeriesTask task;
+    private PartialSeries all;
 
     /** The answer has at most {@code maxSeries} series; 0 for no limit. */
     SeriesMerger(QuerySession session, SeriesTask task, int maxSeries) {
@@ -61,14 +61,28 @@ final class SeriesMerger implements Merger {
             if (job.job().scope().block().filter(answered).isPresent()) {
                 session.query().explanation().skipped(job, "its rollup answered");
             } else {
-                scans.add(job.with(job.job().subset().within(task.subset())));
+                scans.add(job);
             }
         }
+        boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
         session.run(
                 joins ? withJoins(scans, answered) : scans,
                 this,
                 session.config().metrics().concurrentJobs(),
-                run -> partial.changed(() -> finish(firstIntervalAfter(run.completeFromNanos()))));
+                run ->
+                        partial.changed(
+                                () ->
+                                        finish(
+                                                firstIntervalAfter(
+                                                        mayRepeat
+                                                                ? Long.MAX_VALUE
+                                                                : run.completeFromNanos()))));
+        if (mayRepeat && all.rareSides() != 0) {
+            session.ranAgain("the sample had too few traces of one side");
+            task = new SeriesTask(task.query(), task.plan().request(), all.rareSides());
+            all = task.plan().empty(session::hold);
+            return answer(joins, partial);
+        }
         return finish(0);
     }
 
@@ -80,7 +94,7 @@ final class SeriesMerger implements Merger {
 
     /** Adds what rollups can answer; tells the stored and local blocks for which they have. */
     private Predicate<BlockMeta> addRollups(BlockSelection stored) throws InterruptedException {
-        if (!task.subset().isAll() || RollupQuery.of(task.plan()).isEmpty()) {
+        if (task.isOfSubset() || RollupQuery.of(task.plan()).isEmpty()) {
             return _ -> false;
         }
         RollupAnswers.add(task.plan(), stored, all);
@@ -104,7 +118,7 @@ final class SeriesMerger implements Merger {
             throws InterruptedException {
         SplitTraces split = new SplitTraces(session, task);
         split.findAll();
-        List<PlannedJob> joins = split.joins(task.subset());
+        List<PlannedJob> joins = split.joins();
         session.runInOrder(
                 split.partsIn(answered),
                 (_, result) -> all.subtract(task.answerOf(result).series()));

@@ -9,16 +9,13 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
-import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -168,34 +165,9 @@ final class SplitTraces {
         return found.containsKey(place) ? found.get(place).traces() : TraceIds.NONE;
     }
 
-    /**
-     * The jobs that judge a sample of the traces found so far; each is drawn in its oldest place.
-     */
-    List<PlannedJob> joins(SampleRange sample) {
-        if (sample.isAll()) {
-            return JoinPlanner.plan(task, found.values());
-        }
-        List<PlaceShare> oldestFirst =
-                found.values().stream()
-                        .sorted(Comparator.comparingLong(one -> one.times().max()))
-                        .toList();
-        List<TraceIds> byPlace =
-                oldestFirst.stream().map(share -> sample.among(share.traces())).toList();
-        TraceIds candidates = TraceIds.union(byPlace);
-        BitSet seen = new BitSet();
-        BitSet drawn = new BitSet();
-        List<PlaceShare> shares = new ArrayList<>();
-        for (int i = 0; i < oldestFirst.size(); i++) {
-            PlaceShare share = oldestFirst.get(i);
-            TraceIds own = share.traces().filter(candidates::contains);
-            byPlace.get(i).stream()
-                    .mapToInt(candidates::indexOf)
-                    .filter(trace -> !seen.get(trace))
-                    .forEach(drawn::set);
-            own.stream().mapToInt(candidates::indexOf).forEach(seen::set);
-            shares.add(share.with(own.filter(id -> drawn.get(candidates.indexOf(id)))));
-        }
-        return JoinPlanner.plan(task, shares);
+    /** The jobs that judge the traces found so far. */
+    List<PlannedJob> joins() {
+        return JoinPlanner.plan(task, found.values());
     }
 
     /** The jobs that judge the parts in some blocks as if each were a whole trace. */
@@ -221,10 +193,7 @@ final class SplitTraces {
         return Stream.of(
                 scan.with(
                         new TraceSubset(
-                                TraceIds.union(split),
-                                isRemote,
-                                scan.job().subset().sample(),
-                                TraceSubset.Copies.IGNORED)));
+                                TraceIds.union(split), isRemote, TraceSubset.Copies.IGNORED)));
     }
 
     private Stream<Object> keysOf(PlannedJob scan) {

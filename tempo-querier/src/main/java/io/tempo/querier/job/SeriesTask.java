@@ -19,13 +19,17 @@ import io.tempo.core.traceql.metrics.PartialSeries;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.traceql.metrics.FlatComparison;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 
 /** What a metrics query counts and measures. Immutable. */
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
-    /** Traces of each side of a comparison: a share is then right within 1.4 points. */
+    /** The most traces of each side of a comparison: a share is then right within 1.4 points. */
     private static final int SAMPLE_TRACES = 5_000;
 
     /** Of a row group, since the data may fill only a little of the time range. */
@@ -34,16 +38,25 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     private final String query;
     private final Query parsed;
     private final MetricsPlan plan;
+private final int wholeSides;
+
+/** The share of the traces that count, by the hint of that name. */
+private final double subset;
 
     /**
      * A metrics query.
      *
      * @throws io.tempo.core.traceql.TraceQlException if the text is none
      */
-    public SeriesTask(String query, MetricsRequest request) {
+    public SeriesTask(String query, MetricsRequest request) { this(query, request, 0); }
+
+/** Likewise, with {@link #wholeSides}. */
+public SeriesTask(String query, MetricsRequest request, int wholeSides) {
         this.query = query;
         this.parsed = TraceQl.parseAndValidate(query);
         this.plan = MetricsPlan.of(parsed, request);
+this.wholeSides = wholeSides;
+this.subset = parsed.hints().findNumber("subset").filter(share -> share > 0).orElse(1.0);
     }
 
     public String query() {
@@ -54,14 +67,11 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
         return plan;
     }
 
-    /** The traces that count, by the hint {@code subset}. */
-    public SampleRange subset() {
-        return parsed.hints()
-                .findNumber("subset")
-                .filter(share -> share > 0 && share < 1)
-                .map(share -> new SampleRange(0, share))
-                .orElse(SampleRange.ALL);
-    }
+    /** The sides of a comparison that are not sampled; see {@link PartialSeries#rareSides}. */
+public int wholeSides() { return wholeSides; }
+
+/** Whether only a share of the traces counts. */
+public boolean isOfSubset() { return subset < 1; }
 
     @Override
     public boolean usesIndex() {
@@ -90,7 +100,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
     @Override
     public Optional<FlatQuery> flatQuery() {
-        return usesIndex() ? FlatQuery.of(plan) : Optional.empty();
+        return usesIndex() && !isOfSubset() ? FlatQuery.of(plan) : Optional.empty();
     }
 
     @Override
@@ -112,7 +122,7 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     public Object key() {
         MetricsRequest request = plan.request();
         long step = request.instant() ? 0 : request.axis().stepNanos();
-        return List.of("series", query, step, request.maxExemplars());
+        return List.of("series", query, step, request.maxExemplars(), wholeSides);
     }
 
     /** A row group's part of the sample, by its part of the time range. */
@@ -151,6 +161,12 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
             @Override
             public void visit(TraceTable table, SearchStats stats) {
+if (!isOfSubset()) { add(table, stats); return; }
+int[] traces = IntStream.range(0, table.traceCount()).filter(trace -> TraceOrder.shareUpTo(table.traceId(trace)) < subset).toArray();
+if (traces.length > 0) { add(table.select(traces), stats); }
+}
+
+private void add(TraceTable table, SearchStats stats) {
                 // Twice: arrays are copied when they grow, and when they are added.
                 LongConsumer growth = bytes -> control.hold(all.memoryBytes() + 2 * bytes);
                 all.add(plan.evaluate(table, skipped, stats, control::isCancelled, growth));
@@ -158,13 +174,13 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
             }
 
             @Override
-            public void visit(FlatScan scan, BlockMeta block) {
+            public void visit(FlatScan scan, BlockMeta block, Supplier<FlatComparison.Copies> copies) {
                 if (!plan.comparesAttributes()) {
-                    TableVisitor.super.visit(scan, block);
+                    TableVisitor.super.visit(scan, block, copies);
                     return;
                 }
                 PartialSeries own = plan.empty(bytes -> control.hold(all.memoryBytes() + 2 * bytes));
-                scan.compare(plan, skipped, sampleSize(block), own, control::isCancelled);
+                scan.compare(plan, skipped, own, control::isCancelled).addSample(copies.get(), sampleSize(block), wholeSides);
                 all.add(own);
                 control.hold(all.memoryBytes());
             }

@@ -6,6 +6,8 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.traceql.metrics.FlatComparison;
+import java.util.function.Supplier;
 import io.tempo.core.traceql.engine.SearchStats;
 
 /** One job's answer in the making. For one thread. */
@@ -21,8 +23,8 @@ public interface TableVisitor<A extends Answer> {
     /** Looks at a table; what was looked at is added to {@code stats}. */
     void visit(TraceTable table, SearchStats stats);
 
-    /** Looks at the flat table of a row group of a block. */
-    default void visit(FlatScan scan, BlockMeta block) {
+    /** Looks at the flat table of a row group of a block; {@code copies} opens the block's sample. */
+default void visit(FlatScan scan, BlockMeta block, Supplier<FlatComparison.Copies> copies) {
         scan.forEach(batch -> visit(batch, new SearchStats()));
     }
 

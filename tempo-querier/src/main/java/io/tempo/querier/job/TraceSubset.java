@@ -9,12 +9,10 @@ import io.tempo.core.model.TraceIds;
  * @param joinsRecent whether a live-store joins the parts that it has of any other trace
  * @param copies whether a join reads the copies in the samples of blocks
  */
-public record TraceSubset(
-        TraceIds without, boolean joinsRecent, SampleRange sample, Copies copies) {
+public record TraceSubset(TraceIds without, boolean joinsRecent, Copies copies) {
 
     /** Each part of each trace. */
-    public static final TraceSubset ALL =
-            new TraceSubset(TraceIds.NONE, false, SampleRange.ALL, Copies.IGNORED);
+    public static final TraceSubset ALL = new TraceSubset(TraceIds.NONE, false, Copies.IGNORED);
 
     /** What the sample of a block is read for. A block without one is read itself. */
     public enum Copies {
@@ -25,11 +23,7 @@ public record TraceSubset(
         ONLY
     }
 
-    public TraceSubset within(SampleRange range) {
-        return new TraceSubset(without, joinsRecent, range, copies);
-    }
-
     public TraceSubset from(Copies read) {
-        return new TraceSubset(without, joinsRecent, sample, read);
+        return new TraceSubset(without, joinsRecent, read);
     }
 }

@@ -159,7 +159,7 @@ final class JobCodec {
                 .setInstant(request.instant())
                 .setMaxExemplars(request.maxExemplars())
                 .setMaxBytes(request.maxBytes())
-                .setEncoding(request.encoding().number())
+                .setEncoding(request.encoding().number()).setWholeSides(task.wholeSides())
                 .build();
     }
 
@@ -308,7 +308,7 @@ final class JobCodec {
                         message.getInstant(),
                         message.getMaxExemplars(),
                         message.getMaxBytes(),
-                        SeriesEncoding.upTo(message.getEncoding())));
+                        SeriesEncoding.upTo(message.getEncoding())), message.getWholeSides());
     }
 
     private static TagNamesTask names(TagNamesMessage message) {

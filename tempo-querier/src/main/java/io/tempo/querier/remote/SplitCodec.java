@@ -13,7 +13,6 @@ import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlaceShare;
-import io.tempo.querier.job.SampleRange;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
@@ -39,8 +38,7 @@ final class SplitCodec {
                 SplitMessage.newBuilder()
                         .setWithout(bytes(subset.without()))
                         .setJoinsRecent(subset.joinsRecent())
-                        .setSampleFrom(subset.sample().from())
-                        .setSampleTo(subset.sample().to())
+                        .setSampleTo(1)
                         .setCopies(SplitMessage.Copies.valueOf(subset.copies().name()));
         switch (job.task()) {
             case Task.FindSplit find ->
@@ -87,7 +85,6 @@ final class SplitCodec {
                 new TraceSubset(
                         ids(split.getWithout()),
                         split.getJoinsRecent(),
-                        new SampleRange(split.getSampleFrom(), split.getSampleTo()),
                         TraceSubset.Copies.valueOf(split.getCopies().name())));
     }
 

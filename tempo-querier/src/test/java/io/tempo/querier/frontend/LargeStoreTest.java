@@ -25,9 +25,6 @@ import org.junit.jupiter.api.Test;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /** What queries cost where a store has many blocks, large ones, or a span with a wrong clock. */
 final class LargeStoreTest {
@@ -185,74 +182,6 @@ final class LargeStoreTest {
         spans.begin(trace, 1, 0).time(start, 2).end();
         spans.begin(trace, 2, 1).time(start, 1).end();
         return spans;
-    }
-
-    @Test
-    void compareCountsFewValuesExactlyAndSamplesEachSideForTheOthers() throws Exception {
-        Random random = new Random(1);
-        TestSpans spans = new TestSpans();
-        for (int trace = 0; trace < 110_000; trace++) {
-            boolean fails = trace % 5_000 == 0;
-            String user = fails ? "unlucky" : trace % 4 == 1 ? "robot" : "u" + random.nextLong();
-            spans.begin(random.nextLong(), 1, 0)
-                    .time(START + 1 + trace * 500_000L, 1)
-                    .status(fails ? 2 : 0, "")
-                    .attribute("city", "c" + trace % 3)
-                    .attribute("user", user)
-                    .end();
-        }
-        IndexKit kit = new IndexKit();
-        kit.write(spans.columns());
-        kit.indexAll();
-        try (IndexKit.Server server = kit.server()) {
-            String query = "{ } | compare({ status = error }, 3)";
-            MetricsAnswer quick = metrics(server, query, START, START + MINUTE);
-            MetricsAnswer exact =
-                    metrics(server, query + " with (sample=false)", START, START + MINUTE);
-            assertThat(quick.warnings()).singleElement().asString().contains("sample=false");
-            assertThat(exact.warnings()).isEmpty();
-            assertThat(counts(quick, labels -> !labels.contains("span.user")))
-                    .hasSizeGreaterThan(20)
-                    .isEqualTo(counts(exact, labels -> !labels.contains("span.user")));
-            assertThat(counts(quick, labels -> labels.contains("unlucky")).values())
-                    .containsExactly(22L);
-            assertThat(counts(quick, labels -> labels.contains("robot")).values())
-                    .singleElement()
-                    .matches(count -> Math.abs(count - 27_500) < 2_200);
-        }
-    }
-
-    @Test
-    void compareSamplesAllTimesWhereTraceIdsBeginWithTheTime() throws Exception {
-        Random random = new Random(1);
-        TestSpans spans = new TestSpans();
-        for (int trace = 1; trace <= 110_000; trace++) {
-            String robot = trace <= 55_000 ? "robot-early" : "robot-late";
-            spans.begin(trace, 1, 0)
-                    .time(START + trace * 500_000L, 1)
-                    .attribute("user", trace % 2 == 0 ? robot : "u" + random.nextLong())
-                    .end();
-        }
-        IndexKit kit = new IndexKit();
-        kit.write(spans.columns());
-        kit.indexAll();
-        try (IndexKit.Server server = kit.server()) {
-            MetricsAnswer answer =
-                    metrics(server, "{ } | compare({ status = error }, 3)", START, START + MINUTE);
-            assertThat(answer.warnings()).singleElement().asString().contains("sample=false");
-            assertThat(counts(answer, labels -> labels.contains("robot")).values())
-                    .hasSize(2)
-                    .allMatch(count -> Math.abs(count - 27_500) < 2_200);
-        }
-    }
-
-    private static Map<String, Long> counts(MetricsAnswer answer, Predicate<String> labels) {
-        return answer.series().stream()
-                .filter(series -> labels.test(series.labels().toString()))
-                .collect(
-                        Collectors.toMap(
-                                series -> series.labels().toString(),
-                                series -> Math.round(series.values()[0])));
     }
 
     private static MetricsAnswer metrics(IndexKit.Server server, String query, long start, long end)

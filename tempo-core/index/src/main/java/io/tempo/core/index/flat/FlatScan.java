@@ -264,17 +264,9 @@ public final class FlatScan {
         forEachBatch(visitor::accept);
     }
 
-    /**
-     * Runs {@code compare}, as {@link FlatComparison} describes; throws as {@link #forEach}.
-     *
-     * @param sampleSize traces of each side
-     */
-    public void compare(
-            MetricsPlan plan,
-            TraceIds skipped,
-            int sampleSize,
-            PartialSeries result,
-            BooleanSupplier cancelled) {
+    /** Begins {@code compare} with the fields of the table; throws as {@link #forEach}. */
+    public FlatComparison compare(
+            MetricsPlan plan, TraceIds skipped, PartialSeries result, BooleanSupplier cancelled) {
         FlatComparison comparison =
                 new FlatComparison(
                         plan,
@@ -287,7 +279,7 @@ public final class FlatScan {
                         result,
                         cancelled);
         forEachBatch(batch -> comparison.addFlat(batch, batch.traceRows(), skipped));
-        comparison.addSample(sampleSize, directory.chunkRows().hashCode());
+        return comparison;
     }
 
     private void forEachBatch(Consumer<FlatBatch> visitor) {

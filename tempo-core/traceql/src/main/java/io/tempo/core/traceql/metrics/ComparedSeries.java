@@ -47,6 +47,9 @@ final class ComparedSeries extends UnitSeries {
 
     private static final String ELLIPSIS = "…";
 
+    /** A side with fewer traces in the sample is rare enough to be read whole. */
+    private static final int LEAST_SAMPLED = 50;
+
     private final MetricsUnit unit;
     private final MetricsFunction.Compare function;
     private final SeriesMemory memory;
@@ -65,7 +68,9 @@ final class ComparedSeries extends UnitSeries {
 
     private boolean hasShortenedValues;
     private boolean hasDroppedAttributes;
-    private boolean isSampled;
+    
+    /** For each group, the traces that its estimates rest on; 0 if it has none. */
+    private final int[] sampled = new int[GROUPS.length];
 
     ComparedSeries(MetricsUnit unit, MetricsFunction.Compare function, SeriesMemory memory) {
         this.unit = unit;
@@ -102,8 +107,17 @@ final class ComparedSeries extends UnitSeries {
         return memory;
     }
 
-    void markSampled() {
-        isSampled = true;
+    void addSampled(int group, int traces) {
+        sampled[group] += traces;
+    }
+
+    /** As {@link PartialSeries#rareSides}. */
+    int rareSides() {
+        int sides = 0;
+        for (int group = BASELINE; group <= SELECTION; group++) {
+            sides |= sampled[group] > 0 && sampled[group] < LEAST_SAMPLED ? 1 << group : 0;
+        }
+        return sides;
     }
 
     /** How many values of an attribute are shown in each group. */
@@ -268,7 +282,7 @@ final class ComparedSeries extends UnitSeries {
                             + " most frequent attributes, and counts of the rarer ones among them"
                             + " may be too low. Filter the spans to see others");
         }
-        if (isSampled) {
+        if (sampled[BASELINE] > 0 || sampled[SELECTION] > 0) {
             warnings.add(
                     "compare() estimated attributes with many values, instrumentation and child"
                             + " counts from a sample of each side; with (sample=false) counts all spans");
@@ -286,7 +300,8 @@ final class ComparedSeries extends UnitSeries {
     @Override
     void add(UnitSeries other) {
         ComparedSeries part = (ComparedSeries) other;
-        isSampled |= part.isSampled;
+        addSampled(BASELINE, part.sampled[BASELINE]);
+        addSampled(SELECTION, part.sampled[SELECTION]);
         hasShortenedValues |= part.hasShortenedValues;
         hasDroppedAttributes |= part.hasDroppedAttributes;
         // Sorted, because the order decides which attributes are dropped.
@@ -394,7 +409,8 @@ final class ComparedSeries extends UnitSeries {
     @Override
     void write(CodedOutputStream out) throws IOException {
         if (unit.request().encoding() == SeriesEncoding.V3) {
-            out.writeBoolNoTag(isSampled);
+            // One number, which 0.6 reads as a boolean.
+            out.writeUInt64NoTag((long) sampled[SELECTION] << Integer.SIZE | sampled[BASELINE]);
         }
         if (unit.request().encoding() != SeriesEncoding.V1) {
             out.writeBoolNoTag(hasShortenedValues);
@@ -416,7 +432,9 @@ final class ComparedSeries extends UnitSeries {
 
     @Override
     void read(CodedInputStream in, SeriesEncoding encoding, AxisShift shift) throws IOException {
-        isSampled = encoding == SeriesEncoding.V3 && in.readBool();
+        long both = encoding == SeriesEncoding.V3 ? in.readUInt64() : 0;
+        sampled[BASELINE] = (int) both;
+        sampled[SELECTION] = (int) (both >>> Integer.SIZE);
         if (encoding != SeriesEncoding.V1) {
             hasShortenedValues = in.readBool();
             hasDroppedAttributes = in.readBool();

@@ -3,14 +3,19 @@ package io.tempo.core.traceql.metrics;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.TraceOrder;
 import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.SplittableRandom;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -19,15 +24,15 @@ import java.util.stream.Stream;
 
 /**
  * {@code compare} on a row group with a flat table. The fields of that table are counted exactly.
- * The others come from runs of traces for each side, weighted to the side's exact size, so a rare
- * selection is taken whole. For one thread.
+ * The others come from each side's traces in the block's stored sample, weighted to the side's
+ * exact size. A side that the sample lacks is read whole. For one thread.
  */
 public final class FlatComparison {
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
-    /** The least length of a run of neighbouring traces, which lie on few pages. */
-    private static final int RUN_TRACES = 64;
+    /** A shorter run of copies beyond the uniform sample may be chance, and would favour errors. */
+    private static final int LEAST_RUN = 6;
 
     private final MetricsPlan plan;
     private final MetricsUnit unit;
@@ -39,6 +44,18 @@ public final class FlatComparison {
 
     /** For the baseline and the selection: the weight of each trace's spans. */
     private final double[][] weights;
+
+    /** The stored sample of a block. */
+    public interface Copies {
+        /** It has all traces whose {@linkplain TraceOrder#shareUpTo lot} is below this. */
+        double share();
+
+        /** Whether {@link #read} has a trace. Very large ones are only in the block. */
+        boolean has(TraceId trace);
+
+        /** Some copies; empty if they cannot be read. */
+        Optional<? extends TraceTable> read(TraceIds traces);
+    }
 
     /**
      * Begins a row group, for a plan that has {@link MetricsPlan#countedColumns}.
@@ -87,67 +104,90 @@ public final class FlatComparison {
     /**
      * Counts the other fields, after all rows of the flat table.
      *
-     * @param size traces of each side
-     * @param seed equal seeds draw the same traces
+     * @param size the most traces of each side
+     * @param wholeSides those that are not sampled, as in {@link PartialSeries#rareSides}
      */
-    public void addSample(int size, long seed) {
-        int first = new SplittableRandom(seed).nextInt(rowGroup.traceCount());
-        BitSet[] drawn = {new BitSet(), new BitSet()};
-        double[] factors = {
-            draw(weights[0], first, size, drawn[0]), draw(weights[1], first, size, drawn[1])
-        };
-        int[] traces =
-                IntStream.concat(drawn[0].stream(), drawn[1].stream())
-                        .sorted()
-                        .distinct()
-                        .toArray();
-        if (traces.length == 0) {
-            return;
+    public void addSample(Copies copies, int size, int wholeSides) {
+        double[][] factors = new double[weights.length][rowGroup.traceCount()];
+        BitSet drawn = new BitSet();
+        for (int side = 0; side < weights.length; side++) {
+            double[] own = weights[side];
+            int[] all = IntStream.range(0, own.length).filter(trace -> own[trace] > 0).toArray();
+            int[] some = (wholeSides >> side & 1) == 1 ? all : draw(all, copies, size);
+            if (some.length < all.length) {
+                series().addSampled(side, some.length);
+            }
+            double factor = sum(own, all) / sum(own, some);
+            for (int trace : some) {
+                factors[side][trace] = factor;
+                drawn.set(trace);
+            }
         }
-        if (factors[0] > 1 || factors[1] > 1) {
-            series().markSampled();
+        Map<TraceId, Integer> rows = new HashMap<>();
+        drawn.stream().forEach(trace -> rows.put(rowGroup.traceId(trace), trace));
+        TraceIds copied = TraceIds.of(rows.keySet()).filter(copies::has);
+        TraceTable stored = copied.isEmpty() ? null : copies.read(copied).orElse(null);
+        if (stored != null) {
+            countOthers(stored, rows, factors);
+            copied.stream().map(rows::get).forEach(drawn::clear);
         }
-        TraceTable sample = rowGroup.select(traces);
-        sample.readAhead(columnsOf(sample));
-        int[] starts = sample.traceSpanStart();
-        count(
-                sample,
-                TraceIds.NONE,
-                isFlat.negate(),
-                spans ->
-                        spans.reweigh(
-                                i -> {
-                                    int found =
-                                            Arrays.binarySearch(
-                                                    starts, 0, traces.length, spans.spans[i]);
-                                    int trace = traces[found >= 0 ? found : -found - 2];
-                                    return drawn[side(spans, i)].get(trace)
-                                            ? factors[side(spans, i)]
-                                            : 0;
-                                }));
+        if (!drawn.isEmpty()) {
+            TraceTable rest = rowGroup.select(drawn.stream().toArray());
+            rest.readAhead(columnsOf(rest));
+            countOthers(rest, rows, factors);
+        }
     }
 
     /**
-     * Takes evenly spaced runs, since some trace ids begin with the time. Returns the factor for
-     * their weights.
+     * A uniform sample of some traces: those with the lowest lots, as far as the stored sample has
+     * them all. That reaches further for errors and rare operations. All traces if it has none.
      */
-    private static double draw(double[] ofTraces, int first, int size, BitSet drawn) {
-        int[] candidates =
-                IntStream.range(0, ofTraces.length)
-                        .map(i -> (first + i) % ofTraces.length)
-                        .filter(trace -> ofTraces[trace] > 0)
-                        .toArray();
-        long runs = Math.max(1, size / RUN_TRACES);
-        double all = 0;
-        double taken = 0;
-        for (int i = 0; i < candidates.length; i++) {
-            all += ofTraces[candidates[i]];
-            if ((i * runs) % candidates.length < size) {
-                drawn.set(candidates[i]);
-                taken += ofTraces[candidates[i]];
+    private int[] draw(int[] traces, Copies copies, int size) {
+        double gap = 1;
+        for (int trace : traces) {
+            double lot = lot(trace);
+            if (lot >= copies.share() && lot < gap && !copies.has(rowGroup.traceId(trace))) {
+                gap = lot;
             }
         }
-        return taken == 0 ? 1 : all / taken;
+        double end = gap;
+        List<Integer> run =
+                Arrays.stream(traces)
+                        .filter(trace -> lot(trace) < end)
+                        .boxed()
+                        .sorted(Comparator.comparingDouble(this::lot))
+                        .toList();
+        long uniform = run.stream().filter(trace -> lot(trace) < copies.share()).count();
+        long count =
+                run.size() == traces.length || run.size() >= uniform + LEAST_RUN
+                        ? run.size()
+                        : uniform;
+        return count == 0
+                ? traces
+                : run.stream().limit(Math.min(count, size)).mapToInt(Integer::intValue).toArray();
+    }
+
+    private double lot(int trace) {
+        return TraceOrder.shareUpTo(rowGroup.traceId(trace));
+    }
+
+    private static double sum(double[] weights, int[] traces) {
+        return Arrays.stream(traces).mapToDouble(trace -> weights[trace]).sum();
+    }
+
+    /** Counts the fields that the flat table lacks; {@code rows} places traces in the row group. */
+    private void countOthers(TraceTable table, Map<TraceId, Integer> rows, double[][] factors) {
+        int[] starts = table.traceSpanStart();
+        int[] rowOfSpan = new int[table.spanCount()];
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            Arrays.fill(
+                    rowOfSpan, starts[trace], starts[trace + 1], rows.get(table.traceId(trace)));
+        }
+        count(
+                table,
+                TraceIds.NONE,
+                isFlat.negate(),
+                spans -> spans.reweigh(i -> factors[side(spans, i)][rowOfSpan[spans.spans[i]]]));
     }
 
     private List<TableColumn> columnsOf(TraceTable sample) {

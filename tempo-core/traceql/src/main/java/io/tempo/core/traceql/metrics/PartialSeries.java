@@ -82,6 +82,14 @@ public final class PartialSeries {
         return memory.bytes() + exemplarBytes;
     }
 
+    /**
+     * The sides of {@code compare} that were estimated from too few traces: the sum of 1 for the
+     * baseline and 2 for the selection.
+     */
+    public int rareSides() {
+        return units.getFirst() instanceof ComparedSeries compared ? compared.rareSides() : 0;
+    }
+
     /** Sentences for the user about what is less exact or complete than usual; mostly none. */
     public List<String> warnings() {
         return units.stream().flatMap(unit -> unit.warnings().stream()).distinct().toList();
