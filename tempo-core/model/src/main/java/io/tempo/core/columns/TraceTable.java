@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -57,6 +58,14 @@ public interface TraceTable {
 
     /** A column of text or raw bytes; its owners are what the field says. */
     StringColumn strings(StringField field);
+
+    /**
+     * The column {@code trace:outcome}. A table may keep the first one that it is given, like a
+     * column that it has read.
+     */
+    default StringColumn traceOutcomes(Supplier<StringColumn> compute) {
+        return compute.get();
+    }
 
     /** The attribute that every resource has: an empty text where it was not sent. */
     String SERVICE_NAME = "service.name";

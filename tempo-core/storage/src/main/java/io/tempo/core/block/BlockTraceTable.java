@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * A row group of a block, or one trace of it, as columns. Each leaf is decoded when it is first
@@ -49,6 +50,7 @@ final class BlockTraceTable implements TraceTable {
 
     private final long[][] numbers = new long[NumberField.values().length][];
     private final StringColumn[] strings = new StringColumn[StringField.values().length];
+    private StringColumn traceOutcomes;
     private final TableAttributes[] attributes =
             new TableAttributes[AttributeScope.values().length];
     private long[] traceIds;
@@ -160,6 +162,14 @@ final class BlockTraceTable implements TraceTable {
     }
 
     @Override
+    public StringColumn traceOutcomes(Supplier<StringColumn> compute) {
+        if (traceOutcomes == null) {
+            traceOutcomes = compute.get();
+        }
+        return traceOutcomes;
+    }
+
+    @Override
     public AttributeColumn attribute(AttributeScope scope, String key) {
         if (scope == AttributeScope.LINK && schema.spanLinks >= 0) {
             return encodedLinkAttribute(key);
@@ -179,6 +189,7 @@ final class BlockTraceTable implements TraceTable {
     public void releaseIntrinsics() {
         Arrays.fill(numbers, null);
         Arrays.fill(strings, null);
+        traceOutcomes = null;
         spanEventStart = null; // the times of events are read with it
     }
 

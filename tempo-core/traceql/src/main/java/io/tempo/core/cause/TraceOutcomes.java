@@ -1,7 +1,5 @@
 package io.tempo.core.cause;
 
-import com.google.common.collect.MapMaker;
-
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
@@ -12,7 +10,6 @@ import io.tempo.core.model.SpanOutcome;
 
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -34,25 +31,23 @@ public final class TraceOutcomes {
                                                     : outcome.word())
                             .toArray(String[]::new));
 
-    /** The census and the rollup of an index need the outcomes of the same table. */
-    private static final Map<TraceTable, StringColumn> KNOWN = new MapMaker().weakKeys().makeMap();
-
     private TraceOutcomes() {}
 
-    /** Spares the next {@link #compute} of a table its work; there is an outcome for each trace. */
-    public static void remember(TraceTable table, Outcome[] outcomes) {
-        KNOWN.put(
-                table,
-                new StringColumn(
-                        Arrays.stream(outcomes).mapToInt(Outcome::ordinal).toArray(), WORDS));
+    /** Gives a table the outcome of each of its traces, which the caller has found anyway. */
+    public static void offer(TraceTable table, Outcome[] outcomes) {
+        table.traceOutcomes(
+                () ->
+                        new StringColumn(
+                                Arrays.stream(outcomes).mapToInt(Outcome::ordinal).toArray(),
+                                WORDS));
     }
 
     /** A column with a row for each trace. */
-    public static StringColumn compute(TraceTable table) {
-        StringColumn known = KNOWN.remove(table);
-        if (known != null) {
-            return known;
-        }
+    public static StringColumn of(TraceTable table) {
+        return table.traceOutcomes(() -> compute(table));
+    }
+
+    private static StringColumn compute(TraceTable table) {
         int[] ids = new int[table.traceCount()];
         int[] withErrors = withErrors(table);
         if (withErrors.length > 0) {

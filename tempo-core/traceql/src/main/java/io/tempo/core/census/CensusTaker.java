@@ -174,7 +174,7 @@ public final class CensusTaker {
         }
         addErrors(withErrors.build().toArray());
         if (judges && Arrays.stream(traceOutcomes).allMatch(Objects::nonNull)) {
-            TraceOutcomes.remember(table, traceOutcomes);
+            TraceOutcomes.offer(table, traceOutcomes);
         }
     }
 

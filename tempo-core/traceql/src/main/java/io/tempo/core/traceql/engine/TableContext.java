@@ -92,7 +92,7 @@ final class TableContext {
 
     private StringColumn compute(Column.Computed column) {
         return switch (column) {
-            case TRACE_OUTCOME -> TraceOutcomes.compute(table);
+            case TRACE_OUTCOME -> TraceOutcomes.of(table);
             case OPERATION -> new Operations(table).column();
             case SERVICE -> new Services(table).column(spanCount(), span -> span);
             case PARENT_SERVICE -> new Services(table).column(spanCount(), span -> parents()[span]);
