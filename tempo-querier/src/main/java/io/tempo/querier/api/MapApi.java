@@ -76,7 +76,7 @@ final class MapApi {
                 });
     }
 
-    /** Query and time range are read and limited as those of a metrics query. */
+    /** Read and limited as a metrics query, but in whole seconds, as on the other pages. */
     private Selection selection(Parameters parameters, Caller caller) throws ApiException {
         MetricsParameters parsed =
                 MetricsParameters.parseInstant(
@@ -90,6 +90,6 @@ final class MapApi {
         return Selection.of(
                 parsed.query(),
                 parsed.axis().startNanos() / SECOND,
-                Math.ceilDiv(parsed.axis().endNanos(), SECOND));
+                parsed.axis().endNanos() / SECOND);
     }
 }

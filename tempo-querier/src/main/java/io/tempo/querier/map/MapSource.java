@@ -60,7 +60,7 @@ final class MapSource {
                         query.query() + (isWeighted ? " with (extrapolate=true)" : ""),
                         TimeAxis.instant(
                                 TimeUnit.SECONDS.toNanos(query.startSeconds()),
-                                TimeUnit.SECONDS.toNanos(query.endSeconds())),
+                                TimeUnit.SECONDS.toNanos(query.endSeconds() + 1)),
                         joins);
         warnings.addAll(answer.warnings());
         return answer.series();
