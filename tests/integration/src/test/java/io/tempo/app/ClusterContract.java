@@ -286,6 +286,12 @@ abstract class ClusterContract {
 
     @Test
     @Order(7)
+void thePagesAgreeOnSplitTraces() throws Exception {
+new SplitOrders().check(distributor, frontend);
+}
+
+@Test
+@Order(8)
     void aBlockBuilderWhoseNameAnotherTakesEndsAndSaysSo() throws Exception {
         TestCluster.Member member = cluster.member("block-builder-0");
         TestCluster.Member namesake = cluster.namesake(member);
@@ -298,7 +304,7 @@ abstract class ClusterContract {
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void everyComponentStopsInOrder() throws Exception {
         cluster.processes().forEach(TestCluster.Member::askToEnd);
         for (TestCluster.Member member : cluster.processes()) {

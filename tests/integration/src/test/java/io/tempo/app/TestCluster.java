@@ -352,6 +352,7 @@ final class TestCluster implements AutoCloseable {
         storage:
           trace:
             %9$s
+        %12$s
         """
                 .formatted(
                         member.http,
@@ -364,7 +365,8 @@ final class TestCluster implements AutoCloseable {
                         frontendPorts[0],
                         storage(),
                         frontendPorts[1],
-                        member.zone());
+                        member.zone(),
+                        SplitOrders.LIMITS);
     }
 
     @Override
