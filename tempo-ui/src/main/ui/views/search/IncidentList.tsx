@@ -29,7 +29,7 @@ export function IncidentList({
   const [all, setAll] = useState(false);
   const { incidents = [], warnings = [] } = value ?? {};
   return incidents.length + warnings.length === 0 && failure === undefined ? null : (
-    <aside class="incidents" aria-label="Incidents">
+    <aside class="incidents wrong-now" aria-label="Incidents">
       {incidents.slice(0, all ? undefined : AT_FIRST).map((incident) => {
         const { cause, ongoing } = incident;
         const isOpen = cause !== null && view.group === cause.group;

@@ -7,9 +7,12 @@ import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.SetMultimap;
 
+import io.tempo.core.calls.CallTarget;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
 
@@ -78,6 +81,39 @@ final class CallTree {
     /** With the trees of the {@link Traffic#rests}, which only tests of operations may use. */
     List<CallNode> nodesWithRests() {
         return Stream.concat(nodes.stream(), depthFirst(restRoots).stream()).toList();
+    }
+
+    /** TraceQL for the spans of an operation. It names the peer if such spans have others too. */
+    String queryOf(Operation operation) {
+        String spans = Operations.condition(operation.service(), operation.name());
+        List<CallNode> namesakes =
+                nodesWithRests().stream()
+                        .filter(node -> node.operation().service().equals(operation.service()))
+                        .filter(node -> node.operation().name().equals(operation.name()))
+                        .toList();
+        List<CallNode> own =
+                namesakes.stream().filter(node -> node.operation().equals(operation)).toList();
+        // Of nested client spans, only the innermost has a target.
+        boolean isWrapper =
+                !operation.isEdge() && own.stream().anyMatch(node -> !node.children().isEmpty());
+        if (own.size() == namesakes.size() || operation.peer().isEmpty() || isWrapper) {
+            return "{ " + spans + " }";
+        }
+        List<String> addresses =
+                own.stream()
+                        .flatMap(
+                                node ->
+                                        Stream.concat(
+                                                node.allVisits(CURRENT).stream(),
+                                                node.allVisits(BASELINE).stream()))
+                        .map(visit -> atAnyAddress(callOf(visit.calls())).peer())
+                        .distinct()
+                        .toList();
+        String unanswered = "{ " + spans + " && " + CallTarget.unanswered(addresses) + " }";
+        return operation.isEdge()
+                ? "({ %s } < { %s }) || %s"
+                        .formatted(Services.condition(operation.peer()), spans, unanswered)
+                : unanswered;
     }
 
     double currentRequests() {

@@ -9,7 +9,6 @@ import static java.util.stream.Collectors.toList;
 
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
-import io.tempo.core.names.Operations;
 import io.tempo.core.search.TraceMatch;
 
 import java.util.ArrayList;
@@ -81,7 +80,7 @@ public final class Changes {
                         shown.stream().map(one -> one.getFirst().nodes().getFirst()).toList(),
                         ServiceNames.of(source, current, both));
         warnings.addAll(ManyNames.warnings(both, rows.services));
-        List<ChangeReport.Finding> findings = findings(sides, shown, rows);
+        List<ChangeReport.Finding> findings = findings(sides, shown, tree, rows);
         List<Operation> roots =
                 shown.stream()
                         .limit(EXAMINED)
@@ -135,7 +134,8 @@ public final class Changes {
 
     /** A query for slow or failed requests also selects those that are always so. */
     private static List<ChangeReport.Finding> findings(
-            Sides sides, List<List<Difference>> ranked, TreeRows rows) throws InterruptedException {
+            Sides sides, List<List<Difference>> ranked, CallTree tree, TreeRows rows)
+            throws InterruptedException {
         boolean selects = !sides.current().query().equals(sides.baseline().query());
         List<ChangeReport.Finding> findings = new ArrayList<>();
         for (List<Difference> ofOperation : ranked) {
@@ -144,9 +144,10 @@ public final class Changes {
                             .filter(_ -> findings.size() < EXAMINED);
             findings.add(
                     calls.isEmpty()
-                            ? finding(ofOperation, rows, List.of(), false)
+                            ? finding(ofOperation, tree, rows, List.of(), false)
                             : finding(
                                     ofOperation,
+                                    tree,
                                     rows,
                                     calls.get().shared(sides.now().population()),
                                     selects && calls.get().areUsual(sides.current())));
@@ -156,6 +157,7 @@ public final class Changes {
 
     private static ChangeReport.Finding finding(
             List<Difference> ofOperation,
+            CallTree tree,
             TreeRows rows,
             List<ErrorImpact.Field> shared,
             boolean usual) {
@@ -188,7 +190,7 @@ public final class Changes {
                                 .findFirst()
                                 .orElse(0)),
                 rows.ids(first.nodes()),
-                "{ " + Operations.condition(operation.service(), operation.name()) + " }",
+                tree.queryOf(operation),
                 first.example().map(Visit::example).orElse(null),
                 Visit.typical(node.visits(BASELINE)).map(Visit::example).orElse(null),
                 shared,

@@ -49,6 +49,9 @@ public final class Incidents {
 
     private static final int FAILING_CALLS = 5;
 
+    /** Fewer calls are enough if they took so long together, as a single job may. */
+    private static final int FAILING_SECONDS = 300;
+
     private static final Set<String> WORSE = Set.of("errors", "slower", "more_calls");
 
     private final TraceSource source;
@@ -235,7 +238,7 @@ public final class Incidents {
                     isOngoing
                             ? end
                             : Math.clamp(
-                                    suspect.error().get().lastUnixMs(),
+                                    suspect.error().get().lastUnixMs() + 1,
                                     Math.max(start, millis(period.to() - 1)),
                                     Math.max(start, end));
         }
@@ -310,57 +313,69 @@ public final class Incidents {
 
     /** Adds the operations that mostly fail, and did so from their first call on. */
     private void addFailing(List<ErrorReport.Group> errors) {
-        int first = (int) plan.stepOf(selection.startSeconds());
         for (ErrorReport.Group group : errors) {
-            double[] counts = OperationSeries.countsOf(group);
-            double[] calls = series.callsOf(group).orElse(new double[counts.length]);
-            double hit = Arrays.stream(counts, first, counts.length).sum();
-            double share = Math.min(1, hit / Arrays.stream(calls, first, counts.length).sum());
-            boolean isKnown =
-                    found.stream().anyMatch(one -> causeOf(group).equals(one.incident.cause()));
-            if (!isKnown
-                    && population.isCounted()
-                    && hit >= FAILING_CALLS
+            if (population.isCounted()
                     && 2 * group.failed() > group.requests()
-                    && Arrays.stream(calls).sum() > 0
-                    && share >= FAILING_SHARE) {
-                double later =
-                        Arrays.stream(
-                                        calls,
-                                        (int) plan.stepOf(group.lastUnixMs() / 1000) + 1,
-                                        calls.length)
-                                .sum();
-                boolean isOngoing = share * later < FAILING_CALLS;
-                ErrorReport.Example example = group.examples().getFirst();
-                found.add(
-                        new Found(
-                                new Period(0, counts.length, isOngoing, 0, 0),
-                                new Incident(
-                                        "failing",
-                                        group.service(),
-                                        group.operation(),
-                                        "%s %s: %s failed"
-                                                .formatted(
-                                                        group.service(),
-                                                        group.operation(),
-                                                        Figures.percent(share)),
-                                        group.firstUnixMs(),
-                                        isOngoing ? 1000 * plan.endSecond() : group.lastUnixMs(),
-                                        isOngoing,
-                                        0,
-                                        Figures.rounded(share),
-                                        Math.round(hit),
-                                        group.estimated(),
-                                        causeOf(group),
-                                        List.of(),
-                                        null,
-                                        List.of(),
-                                        group.query(),
-                                        new ChangeReport.Example(
-                                                example.traceID(), example.spanID()),
-                                        null)));
+                    && found.stream()
+                            .noneMatch(one -> causeOf(group).equals(one.incident.cause()))) {
+                ErrorReport.Root root = group.roots().getFirst();
+                // The call that fails a job may be short, or common in other requests.
+                failing(group, group.service(), group.operation())
+                        .or(
+                                () ->
+                                        group.roots().size() == 1
+                                                ? failing(group, root.service(), root.operation())
+                                                : Optional.empty())
+                        .ifPresent(found::add);
             }
         }
+    }
+
+    /** Empty unless the errors of a group fail most calls of an operation. */
+    private Optional<Found> failing(ErrorReport.Group group, String service, String operation) {
+        OperationSeries.Calls calls = series.callsOf(service, operation).orElse(null);
+        if (calls == null) {
+            return Optional.empty();
+        }
+        int first = (int) plan.stepOf(selection.startSeconds());
+        int steps = (int) plan.steps();
+        double hit = Arrays.stream(OperationSeries.countsOf(group), first, steps).sum();
+        double share = Math.min(1, hit / Arrays.stream(calls.weighted(), first, steps).sum());
+        if ((hit < FAILING_CALLS && hit * calls.seconds() < FAILING_SECONDS)
+                || share < FAILING_SHARE) {
+            return Optional.empty();
+        }
+        double later =
+                Arrays.stream(
+                                calls.weighted(),
+                                (int) plan.stepOf(group.lastUnixMs() / 1000) + 1,
+                                steps)
+                        .sum();
+        boolean isOngoing = share * later < Math.min(hit, FAILING_CALLS);
+        ErrorReport.Example example = group.examples().getFirst();
+        return Optional.of(
+                new Found(
+                        new Period(0, steps, isOngoing, 0, 0),
+                        new Incident(
+                                "failing",
+                                service,
+                                operation,
+                                "%s %s: %s failed"
+                                        .formatted(service, operation, Figures.percent(share)),
+                                group.firstUnixMs(),
+                                isOngoing ? 1000 * plan.endSecond() : group.lastUnixMs() + 1,
+                                isOngoing,
+                                0,
+                                Figures.rounded(share),
+                                Math.round(hit),
+                                group.estimated(),
+                                causeOf(group),
+                                List.of(),
+                                null,
+                                List.of(),
+                                group.query(),
+                                new ChangeReport.Example(example.traceID(), example.spanID()),
+                                null)));
     }
 
     /**

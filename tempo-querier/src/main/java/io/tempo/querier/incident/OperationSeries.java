@@ -42,7 +42,13 @@ final class OperationSeries {
      *
      * @param weighted with those that sampling has dropped
      */
-    private record Calls(double[] counts, double[] logDurations, double[] weighted) {}
+    record Calls(double[] counts, double[] logDurations, double[] weighted) {
+        /** The geometric mean of their durations. */
+        double seconds() {
+            return Math.pow(2, Arrays.stream(logDurations).sum() / Arrays.stream(counts).sum())
+                    / 1e6;
+        }
+    }
 
     OperationSeries(Census census) {
         steps = (int) census.plan().steps();
@@ -126,14 +132,20 @@ final class OperationSeries {
     /** The periods in which a group had more errors, for each call of its operation. */
     List<Suspect> errors(ErrorReport.Group group) {
         double[] counts = countsOf(group);
-        return Periods.ofEvents(counts, callsOf(group).orElse(traces), MORE_ERRORS).stream()
+        return Periods.ofEvents(
+                        counts,
+                        callsOf(group.service(), group.operation())
+                                .map(Calls::weighted)
+                                .orElse(traces),
+                        MORE_ERRORS)
+                .stream()
                 .map(
                         period ->
                                 new Suspect(
                                         group.service(),
                                         group.operation(),
                                         Optional.of(group),
-                                        period,
+                                        period.withOutliers(counts),
                                         counts))
                 .toList();
     }
@@ -142,17 +154,17 @@ final class OperationSeries {
         return group.counts().stream().mapToDouble(Long::doubleValue).toArray();
     }
 
-    /** The calls of the operation of a group; empty if they were not counted. */
-    Optional<double[]> callsOf(ErrorReport.Group group) {
+    /** By the short or the full name of the service; empty if they were not counted. */
+    Optional<Calls> callsOf(String service, String operation) {
         return operations.entrySet().stream()
                 .filter(
                         one ->
-                                one.getKey().operation.equals(group.operation())
-                                        && (one.getKey().service.equals(group.service())
+                                one.getKey().operation.equals(operation)
+                                        && (one.getKey().service.equals(service)
                                                 || Services.nameIn(one.getKey().service)
-                                                        .equals(group.service())))
-                .map(one -> one.getValue().weighted)
-                .max(Comparator.comparingDouble(calls -> Arrays.stream(calls).sum()));
+                                                        .equals(service)))
+                .map(Map.Entry::getValue)
+                .max(Comparator.comparingDouble(calls -> Arrays.stream(calls.weighted).sum()));
     }
 
     /** The requests of each entry operation, with those that sampling has dropped. */

@@ -1,5 +1,7 @@
 package io.tempo.querier.incident;
 
+import java.util.stream.IntStream;
+
 /**
  * Some steps of a series that differ from those before them.
  *
@@ -17,6 +19,17 @@ record Period(int from, int to, boolean isOpen, int quietFrom, double score) {
         return overlaps(other)
                 && Math.abs(from - other.from) <= tolerance
                 && ((isOpen && other.isOpen) || Math.abs(to - other.to) <= tolerance);
+    }
+
+    /** With the step before it if the first event of all is in that, and likewise the one after. */
+    Period withOutliers(double[] events) {
+        int[] steps = IntStream.range(0, events.length).filter(step -> events[step] > 0).toArray();
+        return new Period(
+                steps[0] == from - 1 && steps[0] > quietFrom ? from - 1 : from,
+                steps[steps.length - 1] == to ? to + 1 : to,
+                isOpen,
+                quietFrom,
+                score);
     }
 
     boolean overlaps(Period other) {

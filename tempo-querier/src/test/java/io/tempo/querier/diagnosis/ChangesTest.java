@@ -59,6 +59,36 @@ class ChangesTest {
     }
 
     @Test
+    void theQueryOfAFindingHasOnlyTheCallsToItsPeer() throws Exception {
+        Call bank = client("web", 1).with("server.address", "bank.example");
+        Call mail = client("web", 1).with("server.address", "mail.example");
+        Call toA = client("web", 1, server("a", 1));
+        Call toB = client("web", 1, server("b", 1));
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, 20, server("web", 5, bank, toA))
+                        .add(BEFORE, 10, server("web", 5, mail, toB).named("other"))
+                        .add(
+                                NOW,
+                                20,
+                                server(
+                                        "web",
+                                        5,
+                                        bank.failing("down"),
+                                        client("web", 200, server("a", 1))))
+                        .add(NOW, 10, server("web", 5, mail, toB).named("other"));
+        ChangeReport report =
+                source.ask(
+                        traces ->
+                                Changes.between(
+                                        traces,
+                                        Selection.of("", NOW, NOW + 99),
+                                        Selection.of("", BEFORE, BEFORE + 99),
+                                        false));
+        assertThat(report.findings()).map(one -> source.count(one.query())).containsExactly(20, 20);
+    }
+
+    @Test
     void unlessTheCallerIsSlowTowardsMostOrInItsOwnWork() throws Exception {
         assertThat(findings(usual(20).add(NOW, 20, page(5, 150, 200, 1))))
                 .hasSize(2)

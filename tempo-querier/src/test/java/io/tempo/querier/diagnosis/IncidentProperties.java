@@ -156,6 +156,39 @@ class IncidentProperties {
                 .isEqualTo(5 * 22L);
     }
 
+    @Example
+    void oneFailureIsAnIncidentIfItCostMinutesOfWork() throws Exception {
+        Call copy = client("loader", 5).with("db.system", "mysql").failing("volume is full");
+        SpanSource source = new SpanSource();
+        for (int step = 0; step < 20; step++) {
+            source.add(1200 + 60 * step, 5, server("web", 5));
+        }
+        source.add(1500, 1, server("web", 5).named("rare").failing("busy"))
+                .add(100, 1, server("loader", 2_200_000, copy).failing("gave up"));
+        assertThat(inTwentyMinutes(source))
+                .singleElement()
+                .satisfies(
+                        one -> {
+                            assertThat(one.text()).isEqualTo("loader serve: 100% failed");
+                            assertThat(one.cause().message()).isEqualTo("volume is full");
+                            assertThat(one.requests()).isEqualTo(1);
+                        });
+    }
+
+    @Example
+    void anIncidentHasItsFirstAndLastError() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int step = 0; step < 20; step++) {
+            int errors = step == 9 || step == 13 ? 1 : step > 9 && step < 13 ? 40 : 0;
+            source.add(1200 + 60 * step, 200 - errors, server("web", 5))
+                    .add(1200 + 60 * step, errors, server("web", 5).failing("locked"));
+        }
+        Incident incident = inTwentyMinutes(source).getFirst();
+        assertThat(incident.requests()).isEqualTo(122);
+        assertThat(incident.startUnixMs() / 1000).isEqualTo(1200 + 60 * 9);
+        assertThat(incident.endUnixMs()).isGreaterThan(1000 * (1200 + 60 * 13));
+    }
+
     private static List<Incident> inTwentyMinutes(SpanSource source) throws Exception {
         return source.ask(traces -> Incidents.find(traces, Selection.of("", 1200, 2399), 60))
                 .incidents();

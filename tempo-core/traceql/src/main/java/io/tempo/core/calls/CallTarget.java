@@ -1,6 +1,10 @@
 package io.tempo.core.calls;
 
+import io.tempo.core.names.Masks;
+
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 
 /**
  * What a call goes to, as its caller names it: a value of TraceQL's {@code span:callTarget}.
@@ -20,6 +24,25 @@ public record CallTarget(Kind kind, String name, String rpcService) {
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
+    }
+
+    /**
+     * The TraceQL condition for the calls to some dependencies that no span answers. A name may
+     * have {@code <ip>} for any address.
+     */
+    public static String unanswered(List<String> names) {
+        return "span:callTarget =~ "
+                + Masks.literal(
+                        names.stream()
+                                .map(
+                                        name ->
+                                                name.replace("#", "%23")
+                                                        .replaceAll(
+                                                                "[\\\\.+*?()|\\[\\]{}^$]", "\\\\$0")
+                                                        .replace("<ip>", "[^ /]+"))
+                                .collect(
+                                        Collectors.joining(
+                                                "|", "(database|external):(", ")(#.*)?")));
     }
 
     /** Reads what {@link #text} wrote. */
