@@ -29,7 +29,7 @@ public record IncidentReport(List<Incident> incidents, long stepMs, List<String>
      * @param release a version of the service that appeared at the start; null if none did
      * @param consequences the texts of the findings that follow from this one
      * @param query TraceQL for the spans of the operation
-     * @param example null if there is none
+     * @param example a span with the error of the cause, if there is one; may be null
      * @param compared the times for which {@code /api/changes} has these figures; null if it is
      *     failing
      */

@@ -260,8 +260,13 @@ public final class Incidents {
                 releases.near(finding.service(), period.from()).orElse(null),
                 new ArrayList<>(),
                 finding.query(),
-                finding.example(),
+                suspect.error().map(Incidents::exampleOf).orElse(finding.example()),
                 times);
+    }
+
+    private static ChangeReport.Example exampleOf(ErrorReport.Group group) {
+        ErrorReport.Example newest = group.examples().getFirst();
+        return new ChangeReport.Example(newest.traceID(), newest.spanID());
     }
 
     private static IncidentReport.Cause causeOf(ErrorReport.Group group) {
@@ -352,7 +357,7 @@ public final class Incidents {
                                 steps)
                         .sum();
         boolean isOngoing = share * later < Math.min(hit, FAILING_CALLS);
-        ErrorReport.Example example = group.examples().getFirst();
+
         return Optional.of(
                 new Found(
                         new Period(0, steps, isOngoing, 0, 0),
@@ -374,7 +379,7 @@ public final class Incidents {
                                 null,
                                 List.of(),
                                 group.query(),
-                                new ChangeReport.Example(example.traceID(), example.spanID()),
+                                exampleOf(group),
                                 null)));
     }
 
