@@ -13,8 +13,11 @@ import io.tempo.core.recent.RecentPart;
 
 import java.lang.ref.WeakReference;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -42,6 +45,7 @@ final class LiveSnapshot implements LivePart {
     private static final class Derived {
         WeakReference<SpanTable> table = new WeakReference<>(null);
         volatile WeakReference<TraceIndex> index = new WeakReference<>(null);
+        final Map<Class<?>, Object> shared = new ConcurrentHashMap<>();
     }
 
     LiveSnapshot(
@@ -146,6 +150,11 @@ final class LiveSnapshot implements LivePart {
             }
             return shared;
         }
+    }
+
+    @Override
+    public <T> T shared(Class<T> type, Supplier<T> create) {
+        return type.cast(derived.shared.computeIfAbsent(type, _ -> create.get()));
     }
 
     /** Sorts only the spans of these traces. */

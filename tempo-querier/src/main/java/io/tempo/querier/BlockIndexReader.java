@@ -12,6 +12,7 @@ import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
@@ -36,7 +37,7 @@ final class BlockIndexReader {
 
     private final IndexStore indexes;
     private final BlockMeta block;
-    private final boolean isLocal;
+    private final Optional<BlockPart> local;
     private boolean isOpened;
     private Optional<IndexFile> file = Optional.empty();
 
@@ -45,18 +46,18 @@ final class BlockIndexReader {
         Optional<T> from(IndexFile file) throws IOException;
     }
 
-    private BlockIndexReader(IndexStore indexes, BlockMeta block, boolean isLocal) {
+    private BlockIndexReader(IndexStore indexes, BlockMeta block, Optional<BlockPart> local) {
         this.indexes = indexes;
         this.block = block;
-        this.isLocal = isLocal;
+        this.local = local;
     }
 
     static BlockIndexReader ofStored(IndexStore indexes, BlockMeta block) {
-        return new BlockIndexReader(indexes, block, false);
+        return new BlockIndexReader(indexes, block, Optional.empty());
     }
 
     static BlockIndexReader ofLocal(BlockPart block) {
-        return new BlockIndexReader(IndexStore.of(block), block.meta(), true);
+        return new BlockIndexReader(IndexStore.of(block), block.meta(), Optional.of(block));
     }
 
     /** Empty if the block has no usable index. */
@@ -83,8 +84,22 @@ final class BlockIndexReader {
     /** The census of the block, and where its members are. */
     Optional<StoredSample> sample(ReadGate gate) {
         gate.beforeRead(0);
-        Optional<StoredSample> sample = read(SamplePart::open);
+        Optional<StoredSample> sample =
+                read(local.isPresent() ? this::localSample : SamplePart::open);
         gate.afterRead();
+        return sample;
+    }
+
+    /** A page asks for it many times, so it stays with the block's reader. */
+    private Optional<StoredSample> localSample(IndexFile index) throws IOException {
+        ParquetFile file = local.orElseThrow().reader().file();
+        StoredSample kept = file.kept(ColumnCache.Kind.CENSUS, index.size(), StoredSample.class);
+        if (kept != null) {
+            return Optional.of(kept);
+        }
+        Optional<StoredSample> sample = SamplePart.open(index);
+        sample.ifPresent(
+                read -> file.keep(ColumnCache.Kind.CENSUS, index.size(), read, read.memoryBytes()));
         return sample;
     }
 
@@ -116,7 +131,7 @@ final class BlockIndexReader {
 
     private Optional<IndexFile> open() throws IOException {
         Optional<IndexEntry> entry =
-                isLocal
+                local.isPresent()
                         ? Optional.empty()
                         : indexes.catalog(new TenantId(block.tenantId()))
                                 .blockIndex(block.blockId());

@@ -131,6 +131,7 @@ final class TableRun {
             live.evictedTraces().ifPresent(had -> skip(before.union(arrivedSince(live, had))));
         }
         switch (now) {
+            case LivePart live when task instanceof CensusTask census && !task.needsWholeTraces() -> addCensus(live, census);
             case LivePart live ->
                     scanOrDivide(
                             _ -> sampled(live.table()), LIVE_SPAN_BYTES * live.spanCount(), false);
@@ -138,6 +139,16 @@ final class TableRun {
                     visit(new Scope.LocalBlock(block, 0, block.rowGroupCount()));
         }
         skip(before);
+    }
+
+    private void addCensus(LivePart live, CensusTask census) {
+        try {
+            job.begin(Purpose.SCAN, LIVE_SPAN_BYTES * live.spanCount());
+            SegmentCensus.of(live, census.plan().members().keySet()).forEach(visitor::visit);
+            stats.add(live.traceCount(), live.spanCount(), 0);
+        } finally {
+            job.end();
+        }
     }
 
     private void skip(TraceIds traces) {

@@ -41,7 +41,10 @@ final class Traffic {
     private final List<WeightedTrace> all;
     private final List<WeightedTrace> traces;
     private final List<WeightedTrace> rests;
+
     private final double uniformShare;
+    private final long storedTraces;
+    private final SampleSize size;
 
     private Traffic(Population population, Optional<Calibration> counts, List<WeightedTrace> all) {
         this.population = population;
@@ -55,11 +58,20 @@ final class Traffic {
                                 .min()
                                 .orElse(0);
         this.all = all;
-        Map<Boolean, List<WeightedTrace>> isRest =
+        Predicate<WeightedTrace> isRest = isRest(all);
+        Map<Boolean, List<WeightedTrace>> settled =
                 new Fragments(population.source().now())
-                        .settled(all).stream().collect(partitioningBy(isRest(all)));
-        this.traces = isRest.get(false);
-        this.rests = isRest.get(true);
+                        .settled(all).stream().collect(partitioningBy(isRest));
+        this.traces = settled.get(false);
+        this.rests = settled.get(true);
+        List<WeightedTrace> requests = all.stream().filter(isRest.negate()).toList();
+        this.storedTraces =
+                Math.round(
+                        requests.stream()
+                                .mapToDouble(
+                                        one -> one.weight() / one.trace().details().adjustedCount())
+                                .sum());
+        this.size = SampleSize.of(requests);
     }
 
     /** Counts a selection, and draws its sample. */
@@ -145,10 +157,6 @@ final class Traffic {
         return rests;
     }
 
-    private List<WeightedTrace> drawnRequests() {
-        return all.stream().filter(isRest(all).negate()).toList();
-    }
-
     /** The estimated number of all requests. */
     double requests() {
         return traces().stream().mapToDouble(WeightedTrace::weight).sum();
@@ -168,14 +176,11 @@ final class Traffic {
     }
 
     long storedTraces() {
-        return Math.round(
-                drawnRequests().stream()
-                        .mapToDouble(one -> one.weight() / one.trace().details().adjustedCount())
-                        .sum());
+        return storedTraces;
     }
 
     SampleSize size() {
-        return SampleSize.of(drawnRequests());
+        return size;
     }
 
     /**

@@ -46,6 +46,7 @@ public final class SpanTable implements TraceTable {
     private final Map<String, Boolean> known = new HashMap<>();
     private int[] spanResource;
     private int[] spanScope;
+    private int[] arrivalOrder;
     private int[] spanEventStart;
     private int[] spanLinkStart;
 
@@ -340,7 +341,7 @@ public final class SpanTable implements TraceTable {
     }
 
     private AttributeColumn loadAttribute(AttributeScope scope, int key) {
-        AttributeColumn column = pick(attributesOf(scope), key, owners(scope));
+        AttributeColumn column = scope == AttributeScope.SPAN ? pick(c.spanAttributes, key, layout.spans, arrivalOrder()) : pick(attributesOf(scope), key, owners(scope));
         if (isServiceName(scope, key)) {
             nameServices(column);
         }
@@ -362,12 +363,33 @@ public final class SpanTable implements TraceTable {
         }
     }
 
-    /** The last value of a key for each owner. */
+    /** The rows of the spans by ascending ordinal, in which order their attributes lie in memory. */
+    private int[] arrivalOrder() {
+        if (arrivalOrder == null) {
+            int[] rows = new int[c.spanCount];
+            for (int row = 0; row < layout.spanCount; row++) {
+                rows[layout.spans[row]] = row + 1;
+            }
+            arrivalOrder = new int[layout.spanCount];
+            for (int span = 0, next = 0; span < rows.length; span++) {
+                if (rows[span] > 0) {
+                    arrivalOrder[next++] = rows[span] - 1;
+                }
+            }
+        }
+        return arrivalOrder;
+    }
+
     private AttributeColumn pick(AttributeColumns a, int key, int[] owners) {
-        int count = owners.length;
+        return pick(a, key, owners, IntStream.range(0, owners.length).toArray());
+    }
+
+    /** The last value of a key for each owner; {@code order} has all rows. */
+    private AttributeColumn pick(AttributeColumns a, int key, int[] owners, int[] order) {
+        int count = order.length;
         byte[] types = new byte[count];
         long[] values = new long[count];
-        for (int i = 0; i < count; i++) {
+        for (int i : order) {
             int owner = owners[i];
             int from = a.start()[owner];
             for (int e = a.start()[owner + 1] - 1; e >= from; e--) {

@@ -42,6 +42,9 @@ public final class ColumnCache {
 
         /** The traces that a block shares with others. */
         SHARED_TRACES("parquet-shared-traces", 0),
+        /** The census in the index of a local block, which no other cache holds. */
+        CENSUS("parquet-census", 1),
+
         FILE("parquet-file");
 
         private final String role;

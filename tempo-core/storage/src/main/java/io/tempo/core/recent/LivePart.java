@@ -6,6 +6,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Spans in memory, as they were when the view was opened. If only views still hold them and ingest
@@ -31,6 +32,15 @@ public non-sealed interface LivePart extends RecentPart {
      */
     default Optional<TraceIds> evictedTraces() {
         return Optional.empty();
+    }
+
+    /**
+     * The one instance of a class for all queries that see the same spans of this part.
+     *
+     * @param create quick, and called without a guarantee that its result is kept
+     */
+    default <T> T shared(Class<T> type, Supplier<T> create) {
+        return create.get();
     }
 
     /** Whether there are spans of a trace; for asking about many traces. */

@@ -3,6 +3,7 @@ package io.tempo.core.census;
 import com.google.common.collect.Maps;
 
 import java.util.Map;
+import java.util.Set;
 
 /**
  * What a census counts, and how many members it keeps.
@@ -38,6 +39,28 @@ public record CensusPlan(
     /** Each second of all times. */
     public static CensusPlan ofAllTimes(Map<Stratum.Kind, Integer> members, double leastShare) {
         return new CensusPlan(0, MAX_SECOND, 1, members, leastShare);
+    }
+
+    /**
+     * The census that a block or a segment keeps for all queries. Its sample grows with the root of
+     * its traces: a query needs no more of a long range.
+     *
+     * @param leastMembers of each stratum, however few the traces are
+     */
+    public static CensusPlan ofPlace(Set<Stratum.Kind> kinds, long traces, int leastMembers) {
+        double root = Math.sqrt((double) Math.max(1, traces));
+        return ofAllTimes(
+                Maps.toMap(
+                        kinds,
+                        kind ->
+                                switch (kind) {
+                                    case REQUEST, INNER -> 0;
+                                    case TRACE -> leastMembers;
+                                    case ERROR -> Math.max(4 * leastMembers, (int) root / 8);
+                                    case DOUBTFUL, ENTRY, ORPHAN, UNANSWERED ->
+                                            Math.max(leastMembers, (int) root / 64);
+                                }),
+                2 / root);
     }
 
     public long steps() {

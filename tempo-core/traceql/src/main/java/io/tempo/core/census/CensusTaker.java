@@ -199,7 +199,7 @@ public final class CensusTaker {
         for (int span = firstSpan[trace]; span < firstSpan[trace + 1]; span++) {
             SpanOutcome outcome = outcomes.apply(span);
             hasErrors |= outcome != SpanOutcome.OK;
-            if (countsEntries) {
+            if (countsEntries || countsInner) {
                 addOperation(span, outcome);
             }
             if (parentRows != null && parentRows[span] < 0 && parentIds[span] != 0) {
@@ -236,9 +236,9 @@ public final class CensusTaker {
                 parentIds[span] == 0
                         || kinds[span] == SpanKind.SERVER.code()
                         || kinds[span] == SpanKind.CONSUMER.code();
-        if (isEntry) {
+        if (isEntry && countsEntries) {
             count(Kind.ENTRY, span, Name.OPERATION, outcomeOf(outcome), second(span), 0);
-        } else if (countsInner) {
+        } else if (!isEntry && countsInner) {
             // Each statement is an operation, and a service can have thousands.
             Name name = dependencies.get().isDatabase(span) ? Name.DATABASES : Name.OPERATION;
             count(Kind.INNER, span, name, outcomeOf(outcome), second(span), 0);

@@ -144,6 +144,9 @@ public final class Tally {
 
     /** Whether it counts anything that a plan covers. */
     boolean isIn(CensusPlan own, CensusPlan plan) {
+        if (plan.covers(firstSecond) || plan.covers(lastSecond)) {
+            return true;
+        }
         boolean[] found = {false};
         cells.forEach(
                 (step, _, _) ->

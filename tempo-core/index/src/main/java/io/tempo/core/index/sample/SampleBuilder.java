@@ -21,6 +21,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,7 @@ final class SampleBuilder implements IndexPart.Builder {
     private static final int MAX_PART = 25;
 
     private static final int LEAST_SPANS = 2_000;
+    private static final int LEAST_MEMBERS = 2;
 
     /** A larger part of a trace is listed, but read from the block. */
     private static final int MAX_TRACE_SPANS = 2_000;
@@ -53,35 +55,15 @@ final class SampleBuilder implements IndexPart.Builder {
     private final Map<TraceId, StoredSample.Copy> copies = new HashMap<>();
     private long spans;
 
-    /**
-     * The sample grows with the root of the block's size: a query needs no more of a long range.
-     */
     SampleBuilder(BlockReader block, long memoryBytes) {
         this.block = block;
         this.memoryBytes = memoryBytes;
-        double root = Math.sqrt((double) Math.max(1, block.meta().totalObjects()));
-        int few = Math.max(2, (int) root / 64);
         this.census =
                 new Census(
-                        CensusPlan.ofAllTimes(
-                                Map.of(
-                                        Kind.TRACE,
-                                        1,
-                                        Kind.REQUEST,
-                                        0,
-                                        Kind.DOUBTFUL,
-                                        few,
-                                        Kind.ERROR,
-                                        Math.max(8, (int) root / 8),
-                                        Kind.ENTRY,
-                                        few,
-                                        Kind.INNER,
-                                        0,
-                                        Kind.ORPHAN,
-                                        few,
-                                        Kind.UNANSWERED,
-                                        few),
-                                2 / root));
+                        CensusPlan.ofPlace(
+                                EnumSet.allOf(Kind.class),
+                                block.meta().totalObjects(),
+                                LEAST_MEMBERS));
     }
 
     @Override
