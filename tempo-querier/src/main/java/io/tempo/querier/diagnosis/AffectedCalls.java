@@ -140,9 +140,10 @@ final class AffectedCalls {
                         true);
         return source
                 .metrics(
-                        "{ " + condition + " } | count_over_time() with (extrapolate=true)",
-                        axis,
-                        false)
+                        "{ "
+                                + condition
+                                + " } | count_over_time() with (extrapolate=true, join=false)",
+                        axis)
                 .series()
                 .stream()
                 .map(

@@ -75,14 +75,9 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
         return queries.search(task(search), traces, copies);
     }
 
-    /**
-     * Runs a metrics query.
-     *
-     * @param joins false lets each part of a split trace count as a trace
-     */
-    public MetricsAnswer metrics(String query, TimeAxis axis, boolean joins)
-            throws InterruptedException {
-        return queries.metrics(task(query, axis), joins);
+    /** Runs a metrics query. */
+    public MetricsAnswer metrics(String query, TimeAxis axis) throws InterruptedException {
+        return queries.metrics(task(query, axis));
     }
 
     /** Runs a metrics query on some traces. */

@@ -199,14 +199,9 @@ public final class PageQueries {
                         TimeUnit.SECONDS.toNanos(fromSecond), TimeUnit.SECONDS.toNanos(toSecond)));
     }
 
-    /**
-     * The series of a metrics query.
-     *
-     * @param joins false lets each part of a split trace count as a trace
-     */
-    public MetricsAnswer metrics(SeriesTask task, boolean joins) throws InterruptedException {
-        return new SeriesMerger(session, task, 0)
-                .answer(joins && task.needsWholeTraces(), PartialAnswers.unwanted());
+    /** The series of a metrics query. */
+    public MetricsAnswer metrics(SeriesTask task) throws InterruptedException {
+        return new SeriesMerger(session, task, 0).answer(PartialAnswers.unwanted());
     }
 
     /** The traces that match, in the order of the search. */

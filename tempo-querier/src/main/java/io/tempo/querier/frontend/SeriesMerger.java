@@ -45,12 +45,7 @@ final class SeriesMerger implements Merger {
 
     /** Asks the rollups, and scans what they cannot answer. */
     MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
-        return answer(task.needsWholeTraces(), partial);
-    }
 
-    /** Likewise; without {@code joins}, each part of a split trace counts as a trace. */
-    MetricsAnswer answer(boolean joins, PartialAnswers<MetricsAnswer> partial)
-            throws InterruptedException {
         BlockSelection selection = session.selector().open(session.blocks(), task);
         Predicate<BlockMeta> answered = addRollups(selection);
         selection.exclude(task.condition());
@@ -66,7 +61,7 @@ final class SeriesMerger implements Merger {
         }
         boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
         session.run(
-                joins ? withJoins(scans, answered) : scans,
+                task.needsWholeTraces() ? withJoins(scans, answered) : scans,
                 this,
                 session.config().metrics().concurrentJobs(),
                 run ->
@@ -81,7 +76,7 @@ final class SeriesMerger implements Merger {
             session.ranAgain("the sample had too few traces of one side");
             task = new SeriesTask(task.query(), task.plan().request(), all.rareSides());
             all = task.plan().empty(session::hold);
-            return answer(joins, partial);
+            return answer(partial);
         }
         return finish(0);
     }

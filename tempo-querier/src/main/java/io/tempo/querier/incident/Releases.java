@@ -38,10 +38,9 @@ final class Releases {
         if (versions == null) {
             versions =
                     source.metrics(
-                                    "{ (kind = server || kind = consumer || nestedSetParent < 0) && %s != nil } | count_over_time() by (span:service, %s)"
+                                    "{ (kind = server || kind = consumer || nestedSetParent < 0) && %s != nil } | count_over_time() by (span:service, %s) with (join=false)"
                                             .formatted(VERSION, VERSION),
-                                    axis,
-                                    false)
+                                    axis)
                             .series();
         }
         List<Series> own =

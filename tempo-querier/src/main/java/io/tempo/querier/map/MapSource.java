@@ -57,11 +57,11 @@ final class MapSource {
         boolean isWeighted = population != null && population.isWeighted();
         MetricsAnswer answer =
                 source.metrics(
-                        query.query() + (isWeighted ? " with (extrapolate=true)" : ""),
+                        query.query()
+                                + " with (extrapolate=%b, join=%b)".formatted(isWeighted, joins),
                         TimeAxis.instant(
                                 TimeUnit.SECONDS.toNanos(query.startSeconds()),
-                                TimeUnit.SECONDS.toNanos(query.endSeconds() + 1)),
-                        joins);
+                                TimeUnit.SECONDS.toNanos(query.endSeconds() + 1)));
         warnings.addAll(answer.warnings());
         return answer.series();
     }
