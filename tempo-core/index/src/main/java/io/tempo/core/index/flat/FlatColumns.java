@@ -1,6 +1,7 @@
 package io.tempo.core.index.flat;
 
 import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
@@ -28,6 +29,15 @@ final class FlatColumns {
 
     /** The number of the span's resource, which is its code in all attributes of resources. */
     static final String RESOURCE = "resource";
+
+    /** The service of the span's parent in this row group; no value if it has none there. */
+    static final String PARENT_SERVICE = "parent.service";
+
+    /** Likewise its name. */
+    static final String PARENT_NAME = "parent.name";
+
+    /** The columns that say nothing about the span itself. */
+    static final Set<String> OF_PARENTS = Set.of(PARENT_SERVICE, PARENT_NAME);
 
     static final long SECOND_NANOS = 1_000_000_000L;
 
@@ -75,6 +85,17 @@ final class FlatColumns {
             case SPAN -> Optional.of("span." + key);
             case RESOURCE -> Optional.of(RESOURCE + '.' + key);
             case INSTRUMENTATION, EVENT, LINK -> Optional.empty();
+        };
+    }
+
+    /** The name of the column that has a field of each span's parent; empty if there is none. */
+    static Optional<String> ofParent(TableColumn column) {
+        return switch (column) {
+            case StringField.SPAN_NAME -> Optional.of(PARENT_NAME);
+            case TableColumn.Attribute(AttributeScope scope, String key, _)
+                    when scope == AttributeScope.RESOURCE && key.equals(TraceTable.SERVICE_NAME) ->
+                    Optional.of(PARENT_SERVICE);
+            default -> Optional.empty();
         };
     }
 

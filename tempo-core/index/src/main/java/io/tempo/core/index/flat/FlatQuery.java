@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What a query that judges single spans needs of flat tables. Immutable. */
+/** What a query that judges single spans, or spans by their parents, needs of flat tables. Immutable. */
 public final class FlatQuery {
 
     private final RowFilter filter;
@@ -36,6 +36,7 @@ public final class FlatQuery {
     private FlatQuery(
             List<QueryPlan> plans, List<TableColumn> columns, Optional<MetricsPlan> metrics) {
         this.filter = RowFilter.of(plans, metrics.flatMap(MetricsPlan::measuredAttribute));
+        RowFilter.tests(filter).forEach(test -> names.add(test.name()));
         this.axis = metrics.map(plan -> plan.request().axis());
         this.comparesAttributes = metrics.filter(MetricsPlan::comparesAttributes).isPresent();
         this.namesOperations = columns.containsAll(Operations.COLUMNS);
@@ -71,10 +72,13 @@ public final class FlatQuery {
     private static Optional<FlatQuery> of(
             List<QueryPlan> plans, List<TableColumn> more, Optional<MetricsPlan> metrics) {
         List<TableColumn> columns = new ArrayList<>(more);
+        // Several functions would share rows that only one of them has chosen by their parents.
+        boolean mayChooseByParent = plans.size() == 1 && metrics.filter(MetricsPlan::comparesAttributes).isEmpty();
         for (QueryPlan plan : plans) {
-            if (plan.readsAllAttributes()
-                    || !plan.pipeline().stages().stream()
-                            .allMatch(SpansetExpression.SpansetFilter.class::isInstance)) {
+            boolean isDecided =
+                    plan.pipeline().stages().stream().allMatch(SpansetExpression.SpansetFilter.class::isInstance)
+                            || (mayChooseByParent && RowFilter.findsChildren(plan.pipeline()));
+            if (plan.readsAllAttributes() || !isDecided) {
                 return Optional.empty();
             }
             plan.fieldsRead().forEach(field -> columns.addAll(PlanColumns.of(field)));
@@ -90,7 +94,7 @@ public final class FlatQuery {
     public static Optional<FlatQuery> ofConditions(Pipeline filter) {
         List<QueryPlan> plans = List.of(QueryPlan.of(filter));
         List<TableColumn> columns =
-                RowFilter.columns(RowFilter.of(plans, Optional.empty())).toList();
+                RowFilter.tests(RowFilter.of(plans, Optional.empty())).map(RowFilter.OfColumn::column).toList();
         return columns.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new FlatQuery(plans, columns, Optional.empty()));

@@ -74,8 +74,7 @@ public final class FlatScan {
                             name ->
                                     !Set.of(FlatColumns.DURATION, FlatColumns.POSITION)
                                             .contains(name))
-                    .forEach(names::add);
-        }
+                    .filter(name -> !FlatColumns.OF_PARENTS.contains(name)).forEach(names::add); }
         if (!substitutes.isEmpty()) {
             names.add(FlatColumns.POSITION);
         }

@@ -3,8 +3,10 @@ package io.tempo.core.index.flat;
 import com.google.protobuf.CodedOutputStream;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.ParentResolver;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
@@ -93,6 +95,7 @@ final class FlatTableBuilder {
         FlatColumns.INTRINSICS.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue())
                 .forEach(field -> add(field.getValue(), intrinsic(table, field.getKey())));
+        addParents(table);
         // First, since other attributes may use up the distinct resources.
         AttributeEntries services =
                 table.attributeEntries(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
@@ -144,6 +147,37 @@ final class FlatTableBuilder {
         add(
                 FlatColumns.START,
                 pages(StoredPage.of(TraceSeconds.encode(traceStarts, table.traceCount()))));
+    }
+
+    private void addParents(TraceTable table) {
+        int[] parents = new ParentResolver(table).parents();
+        long[] numbered = table.numbers(NumberField.SPAN_NESTED_SET_PARENT);
+        // The operator ">" relates no spans that have no numbers.
+        Arrays.setAll(parents, span -> numbered[span] > 0 ? parents[span] : -1);
+        StringColumn names = table.strings(StringField.SPAN_NAME);
+        DictionaryBuilder ofNames = new DictionaryBuilder(names.strings(), new long[0], MAX_VALUES);
+        add(
+                FlatColumns.PARENT_NAME,
+                ofParents(parents, ofNames, span -> ofNames.number(ValueType.STRING, names.ids()[span])));
+        AttributeColumn services = table.attribute(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
+        if (services != null) {
+            DictionaryBuilder values =
+                    new DictionaryBuilder(services.strings(), services.elements(), MAX_VALUES);
+            int[] codes = new int[storedResources];
+            Arrays.setAll(codes, r -> values.number(services.types()[r], services.values()[r]));
+            add(FlatColumns.PARENT_SERVICE, ofParents(parents, values, span -> codes[spanResource[span]]));
+        }
+    }
+
+    private List<StoredPage> ofParents(int[] parents, DictionaryBuilder values, IntUnaryOperator codeOfSpan) {
+        for (int span = 0; span < numbers.length; span++) {
+            int code = parents[span] < 0 ? 0 : codeOfSpan.applyAsInt(parents[span]);
+            if (code == DictionaryBuilder.FULL) {
+                return List.of();
+            }
+            numbers[order.rowOf(span)] = code;
+        }
+        return codedPages(values.values());
     }
 
     private List<StoredPage> intrinsic(TraceTable table, TableColumn field) {
@@ -299,7 +333,7 @@ final class FlatTableBuilder {
 
     /** The bytes of a column, divided by the share of queries that need it, roughly. */
     private double cost(String name) {
-        boolean isAttribute = name.startsWith("span.") || name.startsWith("resource.");
+        boolean isAttribute = name.startsWith("span.") || name.startsWith("resource.") || FlatColumns.OF_PARENTS.contains(name);
         return bytesOf(name)
                 / (REQUIRED.contains(name)
                         ? 1

@@ -12,7 +12,11 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.SpanRelations;
-import io.tempo.core.traceql.SpansetExpression;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
+import io.tempo.core.traceql.SpansetOperator;
+import io.tempo.core.traceql.Stage;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.QueryPlan;
@@ -54,18 +58,49 @@ sealed interface RowFilter {
                 : new Junction(
                         true,
                         plan.pipeline().stages().stream()
-                                .map(
-                                        stage ->
-                                                of(
-                                                        ((SpansetExpression.SpansetFilter) stage)
-                                                                .expression()))
+                                .map(stage -> ofStage(stage).orElseThrow())
                                 .toList());
+    }
+
+    /**
+     * Whether a pipeline is {@code { A } > { B }} and further filters, and the columns of parents
+     * decide {@code A}. Its filter then passes only children of {@code A}.
+     */
+    static boolean findsChildren(Pipeline pipeline) {
+        return !Conditions.canFail(pipeline)
+                && ofStage(pipeline.stages().getFirst()).isPresent()
+                && pipeline.stages().stream().skip(1).allMatch(SpansetFilter.class::isInstance);
+    }
+
+    private static Optional<RowFilter> ofStage(Stage stage) {
+        return switch (stage) {
+            case SpansetFilter filter -> Optional.of(of(filter.expression()));
+            case SpansetOperation(SpansetOperator operator, SpansetFilter left, SpansetFilter right, _)
+                    when operator == SpansetOperator.CHILD ->
+                    onParents(of(left.expression()))
+                            .map(parents -> new Junction(true, List.of(parents, of(right.expression()))));
+            default -> Optional.empty();
+        };
+    }
+
+    /** The same test of each row's parent; empty unless the columns of parents decide all of it. */
+    private static Optional<RowFilter> onParents(RowFilter filter) {
+        return switch (filter) {
+            case OfColumn test ->
+                    FlatColumns.ofParent(test.column).map(name -> new OfColumn(name, test.column, test.condition));
+            case Junction(boolean all, List<RowFilter> own) -> {
+                List<RowFilter> moved = own.stream().flatMap(one -> onParents(one).stream()).toList();
+                yield own.isEmpty() || moved.size() < own.size()
+                        ? Optional.empty()
+                        : Optional.of(new Junction(all, moved));
+            }
+        };
     }
 
     private static RowFilter of(FieldExpression condition) {
         Optional<TableColumn> column = onlyColumn(condition);
         if (column.isPresent()) {
-            return new OfColumn(column.get(), Filters.plan(List.of(condition)));
+            return new OfColumn(FlatColumns.name(column.get()).orElseThrow(), column.get(), Filters.plan(List.of(condition)));
         }
         return condition instanceof BinaryOperation chain && chain.operator().isLogical()
                 ? new Junction(
@@ -107,11 +142,11 @@ sealed interface RowFilter {
     /** Evaluates the conditions on the dictionaries of a table. */
     Bound bind(FlatPages pages);
 
-    /** The columns that a filter tests. */
-    static Stream<TableColumn> columns(RowFilter filter) {
+    /** The tests that a filter consists of. */
+    static Stream<OfColumn> tests(RowFilter filter) {
         return switch (filter) {
-            case Junction junction -> junction.operands.stream().flatMap(RowFilter::columns);
-            case OfColumn test -> Stream.of(test.column);
+            case Junction junction -> junction.operands.stream().flatMap(RowFilter::tests);
+            case OfColumn test -> Stream.of(test);
         };
     }
 
@@ -151,11 +186,10 @@ sealed interface RowFilter {
         }
     }
 
-    /** A condition on one column. */
-    record OfColumn(TableColumn column, QueryPlan condition) implements RowFilter {
+    /** A condition on a field, whose values are in the flat table's column with that name. */
+    record OfColumn(String name, TableColumn column, QueryPlan condition) implements RowFilter {
         @Override
         public Bound bind(FlatPages pages) {
-            String name = FlatColumns.name(column).orElseThrow();
             if (!pages.covers(name)) {
                 return ALL.bind(pages);
             }
@@ -163,7 +197,9 @@ sealed interface RowFilter {
             Bits passing = Filters.evaluate(condition, table(dictionary)).candidates();
             byte[] passes = new byte[dictionary.size()];
             long chunks = 0;
-            for (int code = passing.next(0); code < passing.size(); code = passing.next(code + 1)) {
+            // Without a parent, no condition on it holds.
+            int first = FlatColumns.OF_PARENTS.contains(name) ? 1 : 0;
+            for (int code = passing.next(first); code < passing.size(); code = passing.next(code + 1)) {
                 passes[code] = 1;
                 chunks |= dictionary.chunks(code);
             }

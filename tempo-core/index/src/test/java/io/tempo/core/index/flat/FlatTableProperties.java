@@ -115,6 +115,16 @@ final class FlatTableProperties {
     }
 
     @Example
+    void answerForTheChildrenOfAServiceOrAName() throws IOException {
+        write(spans(new Random(1), 500), 1 << 30);
+
+        for (String parent : List.of("resource.service.name = \"a\"", "name != \"GET\"", "name = \"\" || resource.service.name = \"\"")) {
+            String query = "{ " + parent + " } > { kind = server } | { status != ok } | rate() by (name)";
+            assertThat(compare(query, AXIS)).as(query).isTrue();
+        }
+    }
+
+    @Example
     void leaveToScansWhatTheyLack() throws IOException {
         write(spans(new Random(1), 500), 1 << 30);
         assertThat(compare("{ } | max_over_time(duration) by (resource.pod, span.x)", AXIS))
@@ -122,6 +132,8 @@ final class FlatTableProperties {
         for (String query :
                 List.of(
                         "{ } >> { } | rate()",
+"{ name = \"GET\" && kind = client } > { } | rate()",
+"{ name = \"GET\" } !> { } | rate()",
                         "{ event:name = \"a\" } | rate()",
                         "{ parent.span.x = 1 } | rate()",
                         "{ words(\"a\") } | rate()",
@@ -353,7 +365,9 @@ final class FlatTableProperties {
                                 ? random.nextInt(3) - 1
                                 : random.nextLong(300 * SECOND);
                 random.nextBytes(id);
-                spans.begin(trace, span, span == 1 ? 0 : random.nextInt(1, span))
+                // A few spans are their own parents, and so have no numbers.
+                int parent = span == 1 ? 0 : random.nextInt(50) == 0 ? span : random.nextInt(1, span);
+                spans.begin(trace, span, parent)
                         .name(pick(random, List.of("GET", "PUT", "")))
                         .kind(random.nextInt(6))
                         .status(random.nextInt(3), "")
@@ -402,7 +416,18 @@ final class FlatTableProperties {
                                         " by (span:outcome)",
                                         " by (name, rootName)"))
                         .formatted(pick(random, ATTRIBUTES));
-        return "{ " + condition(random, 2) + " } | " + function + by;
+        String parents = random.nextInt(4) == 0 ? "{ " + ofParent(random, 1) + " } > " : "";
+        return parents + "{ " + condition(random, 2) + " } | " + function + by;
+    }
+
+    private static String ofParent(Random random, int depth) {
+        return switch (random.nextInt(depth == 0 ? 4 : 7)) {
+            case 0, 1, 2 ->
+                    pick(random, List.of("name", "resource.service.name"))
+                            + pick(random, List.of(" = \"a\"", " != \"GET\"", " = \"\"", " =~ \"P.*|b\"", " != nil"));
+            case 3 -> condition(random, 0);
+            default -> ofParent(random, 0) + pick(random, List.of(" && ", " || ")) + ofParent(random, 0);
+        };
     }
 
     private static String condition(Random random, int depth) {

@@ -31,6 +31,9 @@ abstract class SpansetNode extends StageNode {
         return switch (expression) {
             case SpansetFilter filter ->
                     new Filter(new PredicateBinder(context, sameChild).bind(filter.expression()));
+            case SpansetOperation operation
+                    when operation.operator() == SpansetOperator.CHILD && context.table.isFlat() ->
+                    bind(context, operation.right(), sameChild);
             case SpansetOperation operation -> {
                 SpansetNode left = bind(context, operation.left(), sameChild);
                 SpansetNode right = bind(context, operation.right(), sameChild);
