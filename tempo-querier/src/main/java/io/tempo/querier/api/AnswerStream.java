@@ -47,11 +47,17 @@ final class AnswerStream<M extends Message> implements PartialAnswers<M> {
 
     @Override
     public void changed(Supplier<M> soFar) {
-        if (System.nanoTime() - sentNanos < INTERVAL_NANOS || !client.isReady()) {
-            return;
+        if (System.nanoTime() - sentNanos >= INTERVAL_NANOS) {
+            changedNotably(soFar);
         }
-        send(difference.apply(soFar.get()));
-        sentNanos = System.nanoTime();
+    }
+
+    @Override
+    public void changedNotably(Supplier<M> soFar) {
+        if (client.isReady()) {
+            send(difference.apply(soFar.get()));
+            sentNanos = System.nanoTime();
+        }
     }
 
     /** Sends the whole answer and ends the stream. */

@@ -119,7 +119,7 @@ final class SearchApi {
                         timeout(),
                         explanation);
         PartialAnswers<SearchAnswer> messages =
-                soFar -> partial.changed(() -> message(soFar.get(), search, limit));
+                partial.from(soFar -> message(soFar, search, limit));
         return search.page().isPresent()
                 ? api.frontend().search(query, task, search.page().get().page(), messages)
                 : api.frontend().search(query, task, messages);

@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend;
 
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -15,6 +16,27 @@ public interface PartialAnswers<A> {
      * @param soFar makes the answer so far; costs what it costs
      */
     void changed(Supplier<A> soFar);
+
+    /** As {@link #changed}, for news that a client should get without the usual pause. */
+    default void changedNotably(Supplier<A> soFar) {
+        changed(soFar);
+    }
+
+    /** The same receiver, for answers that are still to be converted. */
+    default <S> PartialAnswers<S> from(Function<S, A> conversion) {
+        PartialAnswers<A> receiver = this;
+        return new PartialAnswers<>() {
+            @Override
+            public void changed(Supplier<S> soFar) {
+                receiver.changed(() -> conversion.apply(soFar.get()));
+            }
+
+            @Override
+            public void changedNotably(Supplier<S> soFar) {
+                receiver.changedNotably(() -> conversion.apply(soFar.get()));
+            }
+        };
+    }
 
     /** For those who want the whole answer only. */
     static <A> PartialAnswers<A> unwanted() {

@@ -1,6 +1,9 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.collect.Lists;
+
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.recent.RecentPart;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.MemoryRefusedException;
@@ -38,6 +41,9 @@ final class QuerySession implements AutoCloseable {
 
     /** How often a query begins, at most, because blocks were deleted before it had read them. */
     private static final int MOST_BEGINNINGS = 5;
+
+    /** Each has a cache of its own, which is outside the memory pool. */
+    private static final int LOCAL_INDEXES_AT_A_TIME = 32;
 
     private static final QueryRun.Progress NOTHING = new QueryRun.Progress(0, 0, JobWork.NONE);
 
@@ -168,6 +174,11 @@ final class QuerySession implements AutoCloseable {
     /** The stored blocks of all its tenants. */
     List<BlockMeta> blocks() {
         return sources.stream().flatMap(each -> each.blocks().stream()).toList();
+    }
+
+    /** The recent data of all its tenants, in batches whose indexes may be open at one time. */
+    List<List<RecentPart>> recentInBatches() {
+        return Lists.partition(sources.stream().flatMap(each -> each.recent().stream()).toList(), LOCAL_INDEXES_AT_A_TIME);
     }
 
     BlockSelector selector() {

@@ -1,10 +1,14 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.collect.Sets;
 import com.google.common.primitives.Ints;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.RecentPart;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
@@ -116,8 +120,22 @@ final class SearchRun {
                                 session.select(task),
                                 session.config().search().targetBytesPerJob());
         if (scansParts) {
-            if (task.usesIndex() && task.since() == 0) {
-                runJobs(exactMatches(task), merger, streamed);
+            Optional<Condition> exact =
+                    task.partFilters().stream()
+                            .filter(_ -> task.usesIndex() && task.since() == 0)
+                            .flatMap(filter -> Conditions.ofExactWord(filter).stream())
+                            .findFirst();
+            if (exact.isPresent()) {
+                // A word may be a part of any value, but an id is mostly a whole one.
+                List<PlannedJob> local = inLocalBlocks(task, exact.get(), scans);
+                runJobs(
+                        Stream.concat(local.stream(), inStoredBlocks(task, exact.get())).toList(),
+                        merger,
+                        streamed);
+                if (streamed.size() > 0) {
+                    partial.changedNotably(() -> soFar(streamed));
+                }
+                scans = scans.stream().filter(job -> !local.contains(job)).toList();
             }
             runJobs(scans, merger, streamed);
             return;
@@ -137,29 +155,34 @@ final class SearchRun {
         } while (!split.isComplete());
     }
 
-    /**
-     * A word may be a part of any value, but an id is mostly a whole one, which needles find at
-     * once.
-     */
-    private List<PlannedJob> exactMatches(SearchTask task) throws InterruptedException {
-        Optional<Condition> exact =
-                task.partFilters().stream()
-                        .flatMap(filter -> Conditions.ofExactWord(filter).stream())
-                        .findFirst();
-        if (exact.isEmpty()) {
-            return List.of();
+    /** The first of some scans that are of local blocks whose needles have a value. */
+    private List<PlannedJob> inLocalBlocks(SearchTask task, Condition value, List<PlannedJob> scans)
+            throws InterruptedException {
+        Set<BlockMeta> having = Sets.newIdentityHashSet();
+        for (List<RecentPart> some : session.recentInBatches()) {
+            BlockSelection selection = session.selector().openLocal(some, task);
+            selection.exclude(value);
+            for (RecentPart part : some) {
+                if (part instanceof BlockPart block && selection.isIndexed(block.meta()) && selection.isScanned(block.meta())) {
+                    having.add(block.meta());
+                }
+            }
         }
-        BlockSelection selection = session.selector().open(session.blocks(), task);
-        selection.exclude(exact.get());
-        selection.findStripes(exact.get());
-        return JobPlanner.plan(session.sources(), task, 1, 1).stream()
-                .filter(
-                        job ->
-                                job.job().scope() instanceof Scope.StoredBlock block
-                                        && selection.isIndexed(block.meta()))
-                .flatMap(job -> selection.cut(job).stream())
+        return scans.stream()
+                .filter(job -> job.job().scope().block().filter(having::contains).isPresent())
                 .limit(MAX_EXACT_JOBS)
                 .toList();
+    }
+
+    /** Further jobs, on the first stripes of stored blocks whose needles have a value. */
+    private Stream<PlannedJob> inStoredBlocks(SearchTask task, Condition value) throws InterruptedException {
+        BlockSelection selection = session.selector().open(session.blocks(), task);
+        selection.exclude(value);
+        selection.findStripes(value);
+        return JobPlanner.plan(session.sources(), task, 1, 1).stream()
+                .filter(job -> job.job().scope() instanceof Scope.StoredBlock block && selection.isIndexed(block.meta()))
+                .flatMap(job -> selection.cut(job).stream())
+                .limit(MAX_EXACT_JOBS);
     }
 
     private Predicate<TraceId> arrived() {
@@ -175,14 +198,11 @@ final class SearchRun {
                 jobs,
                 merger,
                 session.config().search().concurrentJobs(),
-                _ ->
-                        partial.changed(
-                                () ->
-                                        new SearchAnswer(
-                                                unshown(streamed.kept()),
-                                                session.work(),
-                                                0,
-                                                Optional.empty())));
+                _ -> partial.changed(() -> soFar(streamed)));
+    }
+
+    private SearchAnswer soFar(TopTraces streamed) {
+        return new SearchAnswer(unshown(streamed.kept()), session.work(), 0, Optional.empty());
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.tempo.querier.frontend;
 
-import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.block.BlockMeta;
@@ -27,8 +26,7 @@ final class SeriesMerger implements Merger {
     /** Jobs to begin with; their results show how many fit in memory. */
     private static final int FIRST_JOBS = 32;
 
-    /** Each has a cache of its own, which is outside the memory pool. */
-    private static final int LOCAL_INDEXES_AT_A_TIME = 32;
+    
 
     private final QuerySession session;
     private final SeriesTask task;
@@ -86,9 +84,7 @@ final class SeriesMerger implements Merger {
         RollupAnswers.add(task.plan(), stored, all);
         Set<BlockMeta> answered = Sets.newIdentityHashSet();
         answered.addAll(stored.answered());
-        List<RecentPart> recent =
-                session.sources().stream().flatMap(each -> each.recent().stream()).toList();
-        for (List<RecentPart> some : Lists.partition(recent, LOCAL_INDEXES_AT_A_TIME)) {
+        for (List<RecentPart> some : session.recentInBatches()) {
             BlockSelection local = session.selector().openLocal(some, task);
             RollupAnswers.add(task.plan(), local, all);
             answered.addAll(local.answered());

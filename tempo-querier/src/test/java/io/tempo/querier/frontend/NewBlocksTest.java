@@ -7,6 +7,7 @@ import static io.tempo.querier.frontend.PartialAnswers.unwanted;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.RecentPart;
 import io.tempo.core.testing.Ownerships;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -27,6 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.ArrayList;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** How queries read a block whose index came with it, and is in no catalog. */
 final class NewBlocksTest {
@@ -79,6 +84,58 @@ final class NewBlocksTest {
             assertThat(brief.work().work().steps()).containsOnlyKeys("narrowed by the time range");
             assertThat(search(server, "{ span.order = `o-0` }", 10 * MINUTE).work().work().bytes())
                     .isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STORED", "LOCAL"})
+    void aPastedIdIsSentAtOnceAndBeforeNewerPartsOfValues(Where where) throws Exception {
+        IndexKit kit = new IndexKit();
+        List<RecentPart> parts = new ArrayList<>();
+        for (int block = 0; block < 3; block++) {
+            Random random = new Random(block);
+            TestSpans spans = new TestSpans();
+            for (int trace = 1 + 3000 * block; trace <= 3000 * (block + 1); trace++) {
+                spans.begin(trace, 1, 0)
+                        .time(START + trace * 1_000_000L, 1)
+                        .attribute("user", trace == 9000 ? "for u-7" : "u-" + trace)
+                        .attribute("token", new BigInteger(3200, random).toString(32))
+                        .end();
+            }
+            BlockPart part = kit.writeRecent(spans.columns());
+            kit.indexes.indexNewBlock(part.meta(), IndexKit.MEMORY_BYTES);
+            kit.live.add(part.meta());
+            parts.add(part);
+        }
+        if (where == Where.LOCAL) {
+            Set<UUID> ids = parts.stream().map(RecentPart::blockId).collect(Collectors.toSet());
+            kit.recent = new RecentSource.InProcess(_ -> new FixedView(ids, parts, () -> {}));
+        }
+        List<Long> atOnce = new ArrayList<>();
+        PartialAnswers<SearchAnswer> client =
+                new PartialAnswers<>() {
+                    @Override
+                    public void changed(Supplier<SearchAnswer> soFar) {}
+
+                    @Override
+                    public void changedNotably(Supplier<SearchAnswer> soFar) {
+                        soFar.get().traces().forEach(trace -> atOnce.add(trace.traceId().low()));
+                    }
+                };
+
+        try (IndexKit.Server server = kit.server()) {
+            for (Map.Entry<String, Long> word : Map.of("u-7", 7L, "0".repeat(31) + "9", 9L).entrySet()) {
+                String query = "{ words(`" + word.getKey() + "`) }";
+                atOnce.clear();
+                SearchTask task =
+                        new SearchTask(
+                                new SearchTask.Question.TraceQlQuery(query),
+                                new SearchTask.Limits(START, START + MINUTE, 100, 0, 1L << 30));
+                SearchAnswer answer = server.frontend.search(FrontendKit.query(), task, client);
+
+                assertThat(atOnce).as(query).containsExactly(word.getValue());
+                assertThat(answer.traces()).isEqualTo(search(server, query + " with (index=false)", MINUTE).traces());
+            }
         }
     }
 

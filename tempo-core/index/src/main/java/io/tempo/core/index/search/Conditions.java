@@ -63,7 +63,7 @@ public final class Conditions {
     }
 
     /**
-     * Where the first word of a {@code words()} filter is a whole rare value; empty for other
+     * Where the first word of a {@code words()} filter is a whole rare value or a trace id; empty for other
      * filters.
      */
     public static Optional<Condition> ofExactWord(Pipeline filter) {
@@ -72,9 +72,11 @@ public final class Conditions {
             return Optional.empty();
         }
         List<Condition> needles = new ArrayList<>();
-        needles.add(
-                new Condition.HasNeedle(
-                        new Static.StringValue(SearchWords.split(words.source()).getFirst())));
+        String word = SearchWords.split(words.source()).getFirst();
+        needles.add(new Condition.HasNeedle(new Static.StringValue(word)));
+        if (hasTrace(word) instanceof Condition.HasTrace trace && words.hasIds()) {
+            needles.add(trace);
+        }
         words.probe()
                 .ifPresent(
                         probe ->
