@@ -157,8 +157,12 @@ public final class Querier implements JobRunner {
 
     private void visit(TableRun run, Scope scope, JobControl control) {
         switch (scope) {
-            case Scope.Shares all when all.isOneBlock() ->
-                    run.visit(shares(all, control, run).getFirst());
+            case Scope.Shares all when all.isOneBlock() && run.isSearch() -> {
+                // These are the few traces of a list, which an excerpt seldom has.
+                PlaceShare share = all.shares().getFirst();
+                run.visit(new TraceBatches.Share(place(share, control, run.unreadable()), share.traces()));
+            }
+            case Scope.Shares all when all.isOneBlock() -> run.visit(shares(all, control, run).getFirst());
             case Scope.Shares all -> run.join(shares(all, control, run));
             case Scope.Live live -> run.visit(live.part());
             case Scope.LocalBlock local -> run.visit(local);

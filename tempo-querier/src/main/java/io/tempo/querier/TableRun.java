@@ -117,6 +117,11 @@ final class TableRun {
         return subset.copies();
     }
 
+    /** Whether the job searches the blocks themselves, and not the copies of their samples. */
+    boolean isSearch() {
+        return task instanceof SearchTask && copies() == TraceSubset.Copies.IGNORED;
+    }
+
     boolean usesIndex() {
         return task.usesIndex();
     }

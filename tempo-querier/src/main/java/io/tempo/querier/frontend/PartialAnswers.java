@@ -22,6 +22,11 @@ public interface PartialAnswers<A> {
         changed(soFar);
     }
 
+    /** Whether work that only makes partial answers come sooner pays. */
+    default boolean areWanted() {
+        return true;
+    }
+
     /** The same receiver, for answers that are still to be converted. */
     default <S> PartialAnswers<S> from(Function<S, A> conversion) {
         PartialAnswers<A> receiver = this;
@@ -35,11 +40,24 @@ public interface PartialAnswers<A> {
             public void changedNotably(Supplier<S> soFar) {
                 receiver.changedNotably(() -> conversion.apply(soFar.get()));
             }
+
+            @Override
+            public boolean areWanted() {
+                return receiver.areWanted();
+            }
         };
     }
 
     /** For those who want the whole answer only. */
     static <A> PartialAnswers<A> unwanted() {
-        return soFar -> {};
+        return new PartialAnswers<>() {
+            @Override
+            public void changed(Supplier<A> soFar) {}
+
+            @Override
+            public boolean areWanted() {
+                return false;
+            }
+        };
     }
 }

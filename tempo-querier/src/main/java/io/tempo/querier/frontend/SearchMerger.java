@@ -22,6 +22,7 @@ final class SearchMerger implements Merger {
 
     private final SearchTask task;
     private final TopTraces top;
+    private final DeferredMatches deferred;
     private final SeenMoment seen;
     private final FailingParts failing = new FailingParts();
     private final Set<TraceId> ofLiveStores = new HashSet<>();
@@ -29,13 +30,14 @@ final class SearchMerger implements Merger {
     SearchMerger(SearchTask task, TopTraces top, List<Sources> sources) {
         this.task = task;
         this.top = top;
+        this.deferred = new DeferredMatches(task, top);
         this.seen = new SeenMoment(sources);
     }
 
     @Override
     public void merge(PlannedJob job, JobResult result) {
         Answer.Traces found = task.answerOf(result);
-        found.traces().forEach(top::add);
+        deferred.add(job, found.traces()).forEach(top::add);
         seen.add(job.job().scope(), found);
         failing.add(job.job(), found.failing());
         if (job.job().scope() instanceof Scope.Partitions) {
@@ -55,12 +57,12 @@ final class SearchMerger implements Merger {
 
     @Override
     public boolean needs(PlannedJob job) {
-        return top.mayGainFrom(job.endNanos());
+        return deferred.mayGainFrom(job.endNanos());
     }
 
     @Override
     public long floorNanos() {
-        return top.thresholdNanos();
+        return deferred.floorNanos();
     }
 
     /** The jobs on the newest data often have enough traces. */
@@ -75,11 +77,26 @@ final class SearchMerger implements Merger {
                         .filter(_ -> task.order() == TraceOrder.NEWEST)
                         .map(TracePosition::startNanos)
                         .orElse(Long.MAX_VALUE);
+        // All row groups of a block have traces of its last moment.
+        List<PlannedJob> timed = jobs.subList(ofAnyTime, jobs.size());
+        long ofNewestBlock =
+                timed.stream()
+                        .takeWhile(job -> DeferredMatches.isAllowedIn(job) && job.place().equals(timed.getFirst().place()))
+                        .count();
         return new RampUp(
-                ofAnyTime + NEWEST_JOBS,
+                ofAnyTime + (int) Math.max(NEWEST_JOBS, ofNewestBlock),
                 RampUp.PATIENCE,
                 job -> job.job().scope().isStored() && job.startNanos() <= until,
-                () -> (double) top.size() / task.limits().traces());
+                () -> (double) Math.max(top.size(), deferred.size()) / task.limits().traces());
+    }
+
+    /** As {@link DeferredMatches#reads}; {@link #mergeDeferred} takes their results. */
+    List<PlannedJob> deferredReads() {
+        return deferred.reads();
+    }
+
+    void mergeDeferred(JobResult result) {
+        task.answerOf(result).traces().forEach(top::add);
     }
 
     /** The moment up to which the search has seen all spans that arrived. */

@@ -97,6 +97,7 @@ final class SearchRun {
                             order, task.limits().traces(), answer::thresholdNanos, Long.MAX_VALUE);
             SearchMerger merger = new SearchMerger(task, round, session.sources());
             scan(task, merger, extra == 0 ? round : answer);
+            session.runInOrder(merger.deferredReads(), (_, result) -> merger.mergeDeferred(result));
             moment = Math.min(moment, merger.moment());
             List<TopTraces.Kept> found = round.kept();
             add(found, merger);
@@ -115,14 +116,11 @@ final class SearchRun {
         List<PlannedJob> scans =
                 task.since() != 0
                         ? session.arrivals(task)
-                        : session.newestFirst(
-                                task,
-                                session.select(task),
-                                session.config().search().targetBytesPerJob());
+                        : DeferredMatches.allowedIn(session.newestFirst(task, session.select(task), session.config().search().targetBytesPerJob()), task);
         if (scansParts) {
             Optional<Condition> exact =
                     task.partFilters().stream()
-                            .filter(_ -> task.usesIndex() && task.since() == 0)
+                            .filter(_ -> partial.areWanted() && task.usesIndex() && task.since() == 0)
                             .flatMap(filter -> Conditions.ofExactWord(filter).stream())
                             .findFirst();
             if (exact.isPresent()) {

@@ -53,6 +53,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final Predicate<TraceId> wanted;
     private final Optional<TracePosition> after;
     private final Set<TraceId> ids;
+    private final int positionsFrom;
 
     /** What traces have to be like. */
     public sealed interface Question {
@@ -87,7 +88,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @throws io.tempo.core.traceql.TraceQlException if the query is none that finds spans
      */
     public SearchTask(Question question, Limits limits) {
-        this(question, limits, 0, ANY_TRACE, Optional.empty(), Set.of());
+        this(question, limits, 0, ANY_TRACE, Optional.empty(), Set.of(), 0);
     }
 
     private SearchTask(
@@ -96,8 +97,9 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
             long since,
             Predicate<TraceId> wanted,
             Optional<TracePosition> after,
-            Set<TraceId> ids) {
-        this.ids = ids;
+            Set<TraceId> ids, int positionsFrom) {
+ this.positionsFrom = positionsFrom;
+ this.ids = ids;
         this.after = after;
         this.since = since;
         this.wanted = wanted;
@@ -106,7 +108,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
         switch (question) {
             case Question.TraceQlQuery text -> {
                 Query query = TraceQl.parseAndValidate(text.text());
-                this.search = SearchExecutor.of(query);
+                this.search = SearchExecutor.of(query, positionsFrom);
                 this.order = TraceOrder.of(query.hints());
                 this.usesIndex = query.hints().usesIndex();
                 this.canFail = query.body() instanceof Pipeline all && Conditions.canFail(all);
@@ -140,12 +142,12 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @param moment 0 for all traces
      */
     public SearchTask since(long moment) {
-        return new SearchTask(question, limits, moment, wanted, after, ids);
+        return new SearchTask(question, limits, moment, wanted, after, ids, positionsFrom);
     }
 
     /** The same search among some traces only. */
     public SearchTask among(Predicate<TraceId> traces) {
-        return new SearchTask(question, limits, since, traces, after, ids);
+        return new SearchTask(question, limits, since, traces, after, ids, positionsFrom);
     }
 
     /**
@@ -156,7 +158,20 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      */
     public SearchTask only(Set<TraceId> traces) {
         Limits all = new Limits(limits.startNanos, limits.endNanos, traces.size(), 1, limits.maxBytes);
-        return new SearchTask(question, all, 0, traces::contains, after, Set.copyOf(traces));
+        return new SearchTask(question, all, 0, traces::contains, after, Set.copyOf(traces), 0);
+    }
+
+    /**
+     * The same search, for which a row group in a bucket gives only the {@linkplain
+     * io.tempo.core.search.TraceMatch#at positions} of its matches if it has at least so many; 0 for never.
+     */
+    public SearchTask withPositionsFrom(int matches) {
+        return matches == positionsFrom ? this : new SearchTask(question, limits, since, wanted, after, ids, matches);
+    }
+
+    /** See {@link #withPositionsFrom}. */
+    public int positionsFrom() {
+        return positionsFrom;
     }
 
     /** See {@link #only}; empty for any trace. */
@@ -181,7 +196,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                         Math.clamp((long) limits.traces + more, 1, Integer.MAX_VALUE),
                         limits.spansPerSpanSet,
                         limits.maxBytes);
-        return new SearchTask(question, wider, since, wanted, position, ids);
+        return new SearchTask(question, wider, since, wanted, position, ids, positionsFrom);
     }
 
     /** See {@link #after(Optional, int)}; empty for the first page. */
@@ -255,7 +270,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
     @Override
     public Object key() {
-        return List.of("search", question, limits.traces(), limits.spansPerSpanSet(), after, ids);
+        return List.of("search", question, limits.traces(), limits.spansPerSpanSet(), after, ids, positionsFrom);
     }
 
     @Override

@@ -135,7 +135,7 @@ final class JobCodec {
                         .setLimit(task.limits().traces())
                         .setSpansPerSpanSet(task.limits().spansPerSpanSet())
                         .setMaxBytes(task.limits().maxBytes())
-                        .setSince(task.since());
+                        .setSince(task.since()).setPositionsFrom(task.positionsFrom());
         task.after().map(Positions::encode).ifPresent(search::setAfter);
         task.ids().forEach(id -> search.addIds(bytes(id)));
         switch (task.question()) {
@@ -286,7 +286,7 @@ final class JobCodec {
                         message.getLimit(),
                         message.getSpansPerSpanSet(),
                         message.getMaxBytes()))
-                .since(message.getSince())
+                .since(message.getSince()).withPositionsFrom(message.getPositionsFrom())
                 .after(
                         message.hasAfter()
                                 ? Optional.of(Positions.decode(message.getAfter()))

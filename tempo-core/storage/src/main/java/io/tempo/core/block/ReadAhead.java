@@ -6,6 +6,8 @@ import java.util.BitSet;
 /** Collects the leaves of a row group that a scan will decode, to read them in one round. */
 final class ReadAhead {
 
+    private static final int FEW_PAGES = 32;
+
     private final RowRange rows;
     private final BitSet chunks = new BitSet();
     private final BitSet dictionaries = new BitSet();
@@ -56,11 +58,9 @@ final class ReadAhead {
                 return leaf;
             }
         }
-        for (int leaf : new int[] {schema.spanStatusCode, schema.spanNestedSetParent}) {
-            if (leaf >= 0 && chunks.get(leaf)) {
-                return leaf;
-            }
-        }
-        return schema.spanKind;
+        for (int leaf : new int[] {schema.spanStatusCode, schema.spanNestedSetParent}) { if (leaf >= 0 && chunks.get(leaf)) { return leaf; } }
+        // For a few pages, a further request costs more than decoding a larger leaf twice.
+        boolean hasFewPages = rows.pageCount() < FEW_PAGES && !chunks.get(schema.spanKind);
+        return hasFewPages && chunks.get(schema.spanDuration) ? schema.spanDuration : schema.spanKind;
     }
 }

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
@@ -30,7 +31,7 @@ final class Candidates {
 
     private static final int MIN_MISSES_BY_RANK = 256;
 
-    private static final List<TableColumn> TRACE_COLUMNS =
+    static final List<TableColumn> TRACE_COLUMNS =
             List.of(
                     TableColumn.Derived.TRACE_IDS,
                     NumberField.TRACE_START,
@@ -48,6 +49,7 @@ final class Candidates {
     private int[] traces = new int[64];
     private int size;
     private int misses;
+    private boolean showsRoots = true;
 
     /**
      * What a result shows of a trace beside its root and its times.
@@ -56,8 +58,9 @@ final class Candidates {
      */
     record Match(List<SpanSetMatch> spanSets, ServiceStats services, TraceDetails details) {
 
-        Match(List<SpanSetMatch> spanSets, ServiceStats services) {
-            this(spanSets, services, TraceDetails.NONE);
+        
+
+        Match(List<SpanSetMatch> spanSets, ServiceStats services) { this(spanSets, services, TraceDetails.NONE);
         }
     }
 
@@ -159,6 +162,22 @@ final class Candidates {
         }
     }
 
+    /** As {@link #offer}, but adds only the {@linkplain TraceMatch#at positions} of matches. */
+    void offerPositions(IntPredicate matches) {
+        showsRoots = false;
+        offer(trace -> matches.test(trace) ? new Match(List.of(), null) : null);
+    }
+
+    /** Whether at least so many match, of the first few in the table. */
+    boolean haveMatches(int count, IntPredicate matches) {
+        return Arrays.stream(traces, 0, size)
+                        .limit((long) MISSES_BY_RANK_PART * count)
+                        .filter(matches)
+                        .limit(count)
+                        .count()
+                == count;
+    }
+
     private void offerRest(IntFunction<Match> matches) {
         long floor = result.floorNanos();
         for (int i = 0; i < size; i++) {
@@ -180,6 +199,10 @@ final class Candidates {
         Match match = matches.apply(trace);
         if (match == null) {
             misses++;
+            return;
+        }
+        if (!showsRoots) {
+            result.add(TraceMatch.at(new TracePosition(id, starts[trace], durations[trace])));
             return;
         }
         StringColumn services = table.strings(StringField.TRACE_ROOT_SERVICE);

@@ -1,12 +1,14 @@
 package io.tempo.core.search;
 
 import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -16,15 +18,20 @@ import java.util.Optional;
  */
 public final class SearchExecutor implements TraceSearch {
 
+    /** Of so few traces, what results show is read along with the filters, which saves two waits. */
+    private static final int FEW_TRACES = 16;
+
     private final QueryPlan plan;
+    private final int positionsFrom;
     private final Optional<DetailsHint> details;
 
     public SearchExecutor(QueryPlan plan) {
-        this(plan, Optional.empty());
+        this(plan, Optional.empty(), 0);
     }
 
-    private SearchExecutor(QueryPlan plan, Optional<DetailsHint> details) {
+    private SearchExecutor(QueryPlan plan, Optional<DetailsHint> details, int positionsFrom) {
         this.plan = plan;
+        this.positionsFrom = positionsFrom;
         this.details = details;
     }
 
@@ -34,7 +41,18 @@ public final class SearchExecutor implements TraceSearch {
      * @throws TraceQlException if it is one that finds no spans
      */
     public static SearchExecutor of(Query query) {
-        return new SearchExecutor(QueryPlan.of(query), DetailsHint.of(query));
+        return of(query, 0);
+    }
+
+    /**
+     * Likewise, but a table in a bucket gives only the {@linkplain TraceMatch#at positions} of its matches if it has many.
+     *
+     * @param positionsFrom how many these are at least; 0 for never
+     */
+    public static SearchExecutor of(Query query, int positionsFrom) {
+        QueryPlan plan = QueryPlan.of(query);
+        // To read a match again would take the pages of all attributes.
+        return new SearchExecutor(plan, DetailsHint.of(query), plan.readsAllAttributes() ? 0 : positionsFrom);
     }
 
     @Override
@@ -46,13 +64,20 @@ public final class SearchExecutor implements TraceSearch {
     public void evaluate(
             TraceTable table, SearchRequest request, TopTraces result, SearchStats stats) {
         if (!plan.isConstantFalse()) {
-            new TableSearch(plan, details, table, request, result).run(stats);
+            new TableSearch(plan, details, table, request, result).run(positionsFrom, stats);
         }
     }
 
     @Override
     public boolean readAhead(TraceTable table, SearchRequest request) {
-        return SpanSelection.readAhead(table, plan, request, List.of());
+        List<TableColumn> more = new ArrayList<>();
+        if (table.traceCount() <= FEW_TRACES) {
+            more.addAll(TableSearch.shownColumns(plan, details));
+        }
+        if (table.traceCount() <= FEW_TRACES || plan.fieldsRead().isEmpty() && !plan.readsAllAttributes()) {
+            more.addAll(Candidates.TRACE_COLUMNS);
+        }
+        return SpanSelection.readAhead(table, plan, request, more);
     }
 
     @Override

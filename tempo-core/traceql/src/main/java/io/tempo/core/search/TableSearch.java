@@ -71,9 +71,14 @@ final class TableSearch {
         this.result = result;
     }
 
-    void run(SearchStats stats) {
+    /** @param positionsFrom as for {@link SearchExecutor#of(io.tempo.core.traceql.Query, int)} */
+    void run(int positionsFrom, SearchStats stats) {
         if (findFewByRank() || findByFilters()) {
-            candidates.offer(this::match);
+            if (positionsFrom > 0 && table.isRemote() && candidates.haveMatches(positionsFrom, this::matches)) {
+                candidates.offerPositions(this::matches);
+            } else {
+                candidates.offer(this::match);
+            }
         }
         long spans = evaluation == null ? batchSpans : evaluation.candidates().size();
         stats.add(table.traceCount(), spans, table.bytesRead());
@@ -111,6 +116,20 @@ final class TableSearch {
                             table, request.startNanos(), request.endNanos(), request.cancelled());
         }
         return evaluation;
+    }
+
+    /** For a candidate that the filters have found. */
+    private boolean matches(int trace) {
+        return evaluation().isExact() || !evaluation().spanSets(trace).isEmpty();
+    }
+
+    /** The columns that results show, beside those of the filters and of {@link Candidates}. */
+    static List<TableColumn> shownColumns(QueryPlan plan, Optional<DetailsHint> hint) {
+        List<TableColumn> columns =
+                new ArrayList<>(List.of(TableColumn.Derived.SERVICE_STATS, NumberField.SPAN_ID, NumberField.SPAN_START, NumberField.SPAN_DURATION));
+        columns.addAll(plan.selectedColumns());
+        hint.ifPresent(_ -> columns.addAll(DetailsReader.COLUMNS));
+        return columns;
     }
 
     private Candidates.Match match(int trace) {
@@ -181,16 +200,7 @@ final class TableSearch {
                 return;
             }
             hasReadAhead = true;
-            List<TableColumn> columns =
-                    new ArrayList<>(
-                            List.of(
-                                    TableColumn.Derived.SERVICE_STATS,
-                                    NumberField.SPAN_ID,
-                                    NumberField.SPAN_START,
-                                    NumberField.SPAN_DURATION));
-            columns.addAll(plan.selectedColumns());
-            hint.ifPresent(_ -> columns.addAll(DetailsReader.COLUMNS));
-            source.readAhead(columns);
+            source.readAhead(shownColumns(plan, hint));
         }
     }
 

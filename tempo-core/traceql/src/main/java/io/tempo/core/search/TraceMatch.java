@@ -36,6 +36,11 @@ public record TraceMatch(
     /** Stands for the root service of a trace whose root span has not arrived. */
     public static final String ROOT_NOT_RECEIVED = "<root span not yet received>";
 
+    /** Stands for a match of which only the position is known yet. */
+    public static TraceMatch at(TracePosition position) {
+        return new TraceMatch(position.traceId(), "", "", position.startNanos(), position.durationNanos(), List.of(), Map.of(), TraceDetails.NONE);
+    }
+
     /** The service of the root, or else of the top span, as {@link #details} name services. */
     public String topService() {
         return firstOf(

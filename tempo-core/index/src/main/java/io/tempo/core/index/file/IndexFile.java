@@ -70,8 +70,10 @@ public final class IndexFile implements Weighed {
     /** The checksum tells a rewritten file from its predecessor. */
     private record PageKey(int headChecksum, String part, int page, Class<?> type) {}
 
-    private IndexFile(
-            String key,
+    /** Likewise for a page that the head does not list. */
+    private record PlaceKey(int headChecksum, IndexPage page) {}
+
+    private IndexFile( String key,
             RangeReader reader,
             IndexCache cache,
             ByteBuffer tail,
@@ -225,6 +227,16 @@ public final class IndexFile implements Weighed {
             checked.add(new StoredPage(stored, page.rawLength()));
         }
         return checked;
+    }
+
+    /** A page that {@link #keep} has cached; null if it is not there. */
+    public StoredPage kept(IndexPage page) {
+        return cache.find(key, new PlaceKey(headChecksum, page), StoredPage.class);
+    }
+
+    /** Caches a copy of a page that was {@linkplain #fetch fetched}. */
+    public void keep(IndexPage page, StoredPage stored) throws IOException {
+        cache.get(key, new PlaceKey(headChecksum, page), StoredPage.class, stored::copy);
     }
 
     /** What a decoder makes of a page. It is cached under its type. */

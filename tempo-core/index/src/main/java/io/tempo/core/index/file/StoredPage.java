@@ -12,9 +12,9 @@ import java.nio.ByteBuffer;
  * @param bytes on the heap, from position 0; one zstd frame if they are fewer than {@code
  *     rawLength}
  */
-public record StoredPage(ByteBuffer bytes, int rawLength) {
+public record StoredPage(ByteBuffer bytes, int rawLength) implements Weighed {
 
-    /** A page without content. */
+ /** A page without content. */
     public static final StoredPage EMPTY = raw(new byte[0]);
 
     private static final int ZSTD_LEVEL = 3;
@@ -33,6 +33,18 @@ public record StoredPage(ByteBuffer bytes, int rawLength) {
     /** For content that does not compress. */
     public static StoredPage raw(byte[] content) {
         return new StoredPage(ByteBuffer.wrap(content), content.length);
+    }
+
+    /** The same page in an array of its own. */
+    StoredPage copy() {
+        byte[] own = new byte[length()];
+        bytes.get(0, own);
+        return new StoredPage(ByteBuffer.wrap(own), rawLength);
+    }
+
+    @Override
+    public long memoryBytes() {
+        return length();
     }
 
     /** Its bytes in the file. */

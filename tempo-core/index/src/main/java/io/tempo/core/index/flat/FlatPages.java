@@ -34,6 +34,7 @@ final class FlatPages {
     private static final int MAX_GAP_BYTES = 128 << 10;
 
     private static final int CONCURRENT_READS = 8;
+    private static final int MAX_CACHED_BYTES = 8 << 10;
 
     private final IndexFile file;
     private final FlatDirectory directory;
@@ -72,6 +73,22 @@ final class FlatPages {
         return reads.stream()
                 .mapToLong(read -> read.getLast().end() - read.getFirst().offset())
                 .sum();
+    }
+
+    /** Takes those of some dictionaries that the index's cache has. */
+    void takeCached(List<IndexPage> dictionaryPages) {
+        for (IndexPage page : dictionaryPages) {
+            Optional.ofNullable(file.kept(page)).ifPresent(kept -> fetched.put(page, kept));
+        }
+    }
+
+    /** Caches the small ones of some fetched dictionaries, which saves later queries a wait. */
+    void cache(List<IndexPage> dictionaryPages) throws IOException {
+        for (IndexPage page : dictionaryPages) {
+            if (page.length() <= MAX_CACHED_BYTES) {
+                file.keep(page, fetched.get(page));
+            }
+        }
     }
 
     /** Reads those of some pages that it lacks, with parallel requests. */

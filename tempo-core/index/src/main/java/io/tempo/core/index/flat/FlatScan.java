@@ -78,8 +78,14 @@ public final class FlatScan {
         if (!substitutes.isEmpty()) {
             names.add(FlatColumns.POSITION);
         }
-        List<IndexPage> all = pagesOf(-1);
-        pages.fetch(FlatPages.bytes(pages.reads(all)) <= SMALL_BYTES ? all : pagesOf(0));
+        // The first page of the starts is no dictionary, and no filter needs it.
+        List<IndexPage> dictionaries = pagesOf(Sets.difference(names, Set.of(FlatColumns.START)), 0);
+        pages.takeCached(dictionaries);
+        if (!pages.reads(dictionaries).isEmpty()) {
+            List<IndexPage> all = pagesOf(-1);
+            pages.fetch(FlatPages.bytes(pages.reads(all)) <= SMALL_BYTES ? all : pagesOf(0));
+            pages.cache(dictionaries);
+        }
         this.filter = query.filter().bind(pages);
     }
 
