@@ -1,7 +1,6 @@
 package io.tempo.querier;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
@@ -30,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
 
 /**
  * The index of one block, as a job reads it. An index that cannot be read only means a scan. For
@@ -95,12 +95,12 @@ final class BlockIndexReader {
         return sample;
     }
 
-    /** Some copies of the block's sample; empty if the index cannot be read. */
-    Optional<SpanTable> read(StoredSample sample, TraceIds traces, ReadGate gate) {
+    /** Fetches some copies of the block's sample. The result decodes them; it gives nothing if the index cannot be read. */
+    Supplier<Optional<SpanTable>> fetch(StoredSample sample, TraceIds traces, ReadGate gate) {
         gate.beforeRead(sample.bytes(traces));
-        Optional<SpanColumns> columns = read(index -> Optional.of(sample.read(index, traces)));
+        Optional<StoredSample.Fetched> pages = read(index -> Optional.of(sample.fetch(index, traces)));
         gate.afterRead();
-        return columns.map(SpanTable::new);
+        return () -> pages.flatMap(fetched -> read(_ -> Optional.of(new SpanTable(fetched.decode()))));
     }
 
     /** The block's sample for a comparison; it has no traces if it cannot be read. */
@@ -119,7 +119,7 @@ final class BlockIndexReader {
 
             @Override
             public Optional<SpanTable> read(TraceIds traces) {
-                return BlockIndexReader.this.read(sample.orElseThrow(), traces, gate);
+                return fetch(sample.orElseThrow(), traces, gate).get();
             }
         };
     }

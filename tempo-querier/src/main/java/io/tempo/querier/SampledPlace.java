@@ -1,6 +1,7 @@
 package io.tempo.querier;
 
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.sample.StoredSample;
 import io.tempo.core.model.TraceIds;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** A block whose traces are read from the copies in its sample. For one thread at a time. */
 final class SampledPlace implements PartSource {
@@ -44,28 +46,36 @@ final class SampledPlace implements PartSource {
 
     @Override
     public Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException {
-        List<TraceTable> tables = new ArrayList<>();
-        TraceIds rest = ids;
+        return fetch(ids, gate).decode();
+    }
+
+    @Override
+    public Fetched fetch(TraceIds ids, ReadGate gate) throws IOException {
         StoredSample sample = index.sample(gate).orElse(null);
-        if (sample != null) {
-            TraceIds copied = ids.filter(sample::hasCopy);
-            if (copied.size() > 1 && sample.bytes(copied) > TraceBatches.MAX_BYTES) {
-                return Optional.empty();
-            }
-            if (copied.isEmpty() || index.read(sample, copied, gate).map(tables::add).isPresent()) {
-                rest =
-                        ids.filter(
-                                id ->
-                                        !copied.contains(id)
-                                                && (copies == TraceSubset.Copies.FIRST
-                                                        || sample.isMember(id)));
-            }
+        if (sample == null) {
+            List<TraceTable> tables = fromBlock(ids, gate);
+            return () -> Optional.of(tables);
         }
+        TraceIds copied = ids.filter(sample::hasCopy);
+        if (copied.size() > 1 && sample.bytes(copied) > TraceBatches.MAX_BYTES) {
+            return Optional::empty;
+        }
+        List<TraceTable> rest = fromBlock(ids.filter(id -> !copied.contains(id) && (copies == TraceSubset.Copies.FIRST || sample.isMember(id))), gate);
+        if (copied.isEmpty()) {
+            return () -> Optional.of(rest);
+        }
+        Supplier<Optional<SpanTable>> fetched = index.fetch(sample, copied, gate);
+        return () -> {
+            Optional<SpanTable> table = fetched.get();
+            List<TraceTable> tables = new ArrayList<>(table.isPresent() ? List.of(table.get()) : fromBlock(copied, gate));
+            tables.addAll(rest);
+            return Optional.of(tables);
+        };
+    }
+
+    private List<TraceTable> fromBlock(TraceIds ids, ReadGate gate) throws IOException {
         // Most blocks have none of them, which their bloom filters tell.
-        rest = rest.isEmpty() ? rest : block.among(rest);
-        if (!rest.isEmpty()) {
-            tables.addAll(block.parts(rest, gate).orElseThrow());
-        }
-        return Optional.of(tables);
+        TraceIds present = ids.isEmpty() ? ids : block.among(ids);
+        return present.isEmpty() ? List.of() : block.parts(present, gate).orElseThrow();
     }
 }

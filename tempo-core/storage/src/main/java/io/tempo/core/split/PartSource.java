@@ -21,4 +21,18 @@ public interface PartSource {
      * @return empty if they are too large to be read at once
      */
     Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException;
+
+    /**
+     * The first half of {@link #parts}, which waits for object storage. Many places do that at a time, on threads that ingest uses too, so they leave what takes computing to the second half.
+     */
+    default Fetched fetch(TraceIds ids, ReadGate gate) throws IOException {
+        Optional<List<TraceTable>> parts = parts(ids, gate);
+        return () -> parts;
+    }
+
+    /** The second half of {@link #parts}. */
+    @FunctionalInterface
+    interface Fetched {
+        Optional<List<TraceTable>> decode() throws IOException;
+    }
 }

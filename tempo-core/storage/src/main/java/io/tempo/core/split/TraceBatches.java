@@ -7,9 +7,10 @@ import io.tempo.core.parquet.ReadGate;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -147,7 +148,7 @@ public final class TraceBatches {
     }
 
     private Optional<JoinedTable> open(TraceIds range, PartReads reads) throws IOException {
-        Map<Integer, Optional<List<TraceTable>>> parts = new ConcurrentSkipListMap<>();
+        NavigableMap<Integer, PartSource.Fetched> fetched = new ConcurrentSkipListMap<>();
         reads.round(
                 IntStream.range(0, shares.size()).boxed().toList(),
                 i -> {
@@ -157,17 +158,17 @@ public final class TraceBatches {
                                     .between(range.get(0), range.last())
                                     .filter(range::contains);
                     if (!ids.isEmpty()) {
-                        parts.put(i, shares.get(i).place.parts(ids, reads));
+                        fetched.put(i, shares.get(i).place.fetch(ids, reads));
                     }
                 });
-        if (parts.containsValue(Optional.empty())) {
-            return Optional.empty();
+        List<TraceTable> parts = new ArrayList<>();
+        while (!fetched.isEmpty()) {
+            Optional<List<TraceTable>> own = fetched.pollFirstEntry().getValue().decode();
+            if (own.isEmpty()) {
+                return Optional.empty();
+            }
+            parts.addAll(own.get());
         }
-        return Optional.of(
-                new JoinedTable(
-                        parts.values().stream()
-                                .flatMap(tables -> tables.orElseThrow().stream())
-                                .toList(),
-                        reads));
+        return Optional.of(new JoinedTable(parts, reads));
     }
 }

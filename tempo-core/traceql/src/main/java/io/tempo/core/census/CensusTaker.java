@@ -82,6 +82,9 @@ public final class CensusTaker {
 
     private static final int CACHE_BITS = 12;
 
+    /** In an outage, the columns of all failed traces would take as much memory as the table again. */
+    private static final int JUDGED_AT_A_TIME = 4096;
+
     private final Census census;
     private final CensusPlan plan;
     private final TraceTable table;
@@ -172,7 +175,10 @@ public final class CensusTaker {
                 addTop(trace, Outcome.NO_ERRORS);
             }
         }
-        addErrors(withErrors.build().toArray());
+        int[] judged = withErrors.build().toArray();
+        for (int from = 0; from < judged.length; from += JUDGED_AT_A_TIME) {
+            addErrors(Arrays.copyOfRange(judged, from, Math.min(judged.length, from + JUDGED_AT_A_TIME)));
+        }
         if (judges && Arrays.stream(traceOutcomes).allMatch(Objects::nonNull)) {
             TraceOutcomes.offer(table, traceOutcomes);
         }
@@ -282,9 +288,7 @@ public final class CensusTaker {
     }
 
     private void addErrors(int[] traces) {
-        if (traces.length == 0) {
-            return;
-        }
+        
         TraceTable selected = table.select(traces);
         selected.readAhead(DetailsReader.COLUMNS);
         DetailsReader reader = new DetailsReader(selected, DetailsHint.ERRORS);

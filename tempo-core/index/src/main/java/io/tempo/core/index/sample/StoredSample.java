@@ -43,8 +43,14 @@ public final class StoredSample implements Weighed {
         static final Copy IN_BLOCK = new Copy(0, 0, 0);
     }
 
-    private StoredSample(
-            Census census, List<IndexPage> pages, TraceIds members, List<Copy> copies) {
+    /** Copies that are still compressed. */
+    @FunctionalInterface
+    public interface Fetched {
+        /** Their spans; throws if the index is damaged. */
+        SpanColumns decode() throws IOException;
+    }
+
+    private StoredSample(Census census, List<IndexPage> pages, TraceIds members, List<Copy> copies) {
         this.census = census;
         this.pages = pages;
         this.members = members;
@@ -101,7 +107,7 @@ public final class StoredSample implements Weighed {
         return members.contains(trace);
     }
 
-    /** Whether {@link #read} has a trace. Very large members are only in the block. */
+    /** Whether {@link #fetch} has a trace. Very large members are only in the block. */
     public boolean hasCopy(TraceId trace) {
         return isMember(trace) && copyOf(trace).length > 0;
     }
@@ -116,35 +122,38 @@ public final class StoredSample implements Weighed {
     }
 
     /**
-     * Reads some copies, with one request if they lie close together.
+     * Fetches some copies, with one request if they lie close together.
      *
      * @param traces each {@link #hasCopy}
      * @throws IOException if the index is missing or damaged
      */
-    public SpanColumns read(IndexFile index, TraceIds traces) throws IOException {
+    public Fetched fetch(IndexFile index, TraceIds traces) throws IOException {
         NavigableMap<Integer, List<Copy>> byPage =
                 traces.stream()
                         .map(this::copyOf)
                         .collect(
                                 Collectors.groupingBy(
                                         Copy::page, TreeMap::new, Collectors.toList()));
-        SpanColumnsBuilder columns = new SpanColumnsBuilder();
-        OtlpColumnAppender appender = new OtlpColumnAppender(columns, 0);
+        List<StoredPage> fetched = new ArrayList<>();
+        List<List<Copy>> wanted = new ArrayList<>();
         while (!byPage.isEmpty()) {
             List<IndexPage> run = new ArrayList<>();
-            List<List<Copy>> wanted = new ArrayList<>();
             do {
                 run.add(pages.get(byPage.firstKey()));
                 wanted.add(byPage.pollFirstEntry().getValue());
             } while (!byPage.isEmpty()
                     && pages.get(byPage.firstKey()).offset() - run.getLast().end()
                             <= BYTES_WORTH_A_READ);
-            List<StoredPage> fetched = index.fetch(SamplePart.DIRECTORY, run);
+            fetched.addAll(index.fetch(SamplePart.DIRECTORY, run));
+        }
+        return () -> {
+            SpanColumnsBuilder columns = new SpanColumnsBuilder();
+            OtlpColumnAppender appender = new OtlpColumnAppender(columns, 0);
             for (int i = 0; i < fetched.size(); i++) {
                 append(index, fetched.get(i), wanted.get(i), appender);
             }
-        }
-        return columns.columns();
+            return columns.columns();
+        };
     }
 
     private static void append(
