@@ -3,8 +3,8 @@ package io.tempo.querier.diagnosis;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.census.Census;
-import io.tempo.core.census.Member;
 import io.tempo.core.census.Stratum;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
@@ -56,7 +56,8 @@ final class Drawing {
     Sample draw(ToIntFunction<Stratum> sizes) throws InterruptedException {
         for (int shrink = 1; ; shrink *= 4) {
             List<Sample.Drawn> strata = choose(population.census(), sizes, shrink);
-            List<Member> members = strata.stream().flatMap(one -> one.members().stream()).toList();
+            List<StratumMember> members =
+                    strata.stream().flatMap(one -> one.members().stream()).toList();
             try {
                 search(members, population.copies());
                 return new Sample(
@@ -101,12 +102,12 @@ final class Drawing {
         return chosen;
     }
 
-    private void search(List<Member> members, Copies copies) throws InterruptedException {
+    private void search(List<StratumMember> members, Copies copies) throws InterruptedException {
         if (members.isEmpty()) {
             return;
         }
         LongSummaryStatistics seconds =
-                members.stream().mapToLong(Member::second).summaryStatistics();
+                members.stream().mapToLong(StratumMember::second).summaryStatistics();
         Selection range = population.selection();
         Selection traces =
                 new Selection(
@@ -136,7 +137,7 @@ final class Drawing {
      * out.
      */
     private List<Sample.Drawn> completed(List<Sample.Drawn> strata) throws InterruptedException {
-        IdentityHashMap<Sample.Drawn, List<Member>> doubtful = new IdentityHashMap<>();
+        IdentityHashMap<Sample.Drawn, List<StratumMember>> doubtful = new IdentityHashMap<>();
         strata.forEach(
                 one ->
                         doubtful.put(
@@ -144,7 +145,7 @@ final class Drawing {
                                 one.members().stream()
                                         .filter(member -> isDoubtful(one, member))
                                         .toList()));
-        Map<TraceId, Member> lookups = new LinkedHashMap<>();
+        Map<TraceId, StratumMember> lookups = new LinkedHashMap<>();
         List<Sample.Drawn> errorsFirst =
                 strata.stream()
                         .sorted(
@@ -164,7 +165,7 @@ final class Drawing {
         search(List.copyOf(lookups.values()), Copies.FIRST);
         List<Sample.Drawn> completed = new ArrayList<>();
         for (Sample.Drawn one : strata) {
-            Map<Boolean, List<Member>> isChecked =
+            Map<Boolean, List<StratumMember>> isChecked =
                     doubtful.get(one).stream()
                             .collect(
                                     Collectors.partitioningBy(
@@ -183,7 +184,7 @@ final class Drawing {
     }
 
     /** No lookup finds the spans of a recent trace that have not arrived. */
-    private boolean isDoubtful(Sample.Drawn stratum, Member member) {
+    private boolean isDoubtful(Sample.Drawn stratum, StratumMember member) {
         TraceMatch trace = found.get(member.trace());
         if (trace == null || fragments.isRecent(trace)) {
             return false;

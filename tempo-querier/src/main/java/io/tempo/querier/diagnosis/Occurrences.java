@@ -3,8 +3,8 @@ package io.tempo.querier.diagnosis;
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.census.Member;
 import io.tempo.core.census.Stratum;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.ErrorGroup.Occurrence;
@@ -59,7 +59,8 @@ final class Occurrences {
                 .forEach(one -> firsts.putIfAbsent(one.trace().traceId(), one));
     }
 
-    private static Stream<Occurrence> errorOf(Sample sample, Sample.Drawn drawn, Member member) {
+    private static Stream<Occurrence> errorOf(
+            Sample sample, Sample.Drawn drawn, StratumMember member) {
         TraceMatch trace = sample.found().get(member.trace());
         if (trace == null) {
             return Stream.empty();

@@ -8,7 +8,7 @@ import com.google.common.collect.Multimaps;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
-import io.tempo.core.census.Member;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.Masks;
 import io.tempo.core.names.Operations;
@@ -80,8 +80,9 @@ public record OperationValues(
         List<OperationValues> counted = new ArrayList<>();
         for (var ofEntry :
                 Multimaps.index(calls, call -> entryOf(call).operation()).asMap().entrySet()) {
-            Collection<Member> current = membersOf(sides.now(), ofEntry.getKey(), null);
-            Collection<Member> baseline = membersOf(sides.before(), ofEntry.getKey(), sides.now());
+            Collection<StratumMember> current = membersOf(sides.now(), ofEntry.getKey(), null);
+            Collection<StratumMember> baseline =
+                    membersOf(sides.before(), ofEntry.getKey(), sides.now());
             List<Operation> operations =
                     Lists.transform(List.copyOf(ofEntry.getValue()), CallNode::operation);
             for (List<Operation> pair : Lists.partition(operations, GROUPS.size())) {
@@ -129,7 +130,7 @@ public record OperationValues(
      *
      * @param other the side whose traces are left out; null for none
      */
-    private static List<Member> membersOf(Traffic side, Operation entry, Traffic other)
+    private static List<StratumMember> membersOf(Traffic side, Operation entry, Traffic other)
             throws InterruptedException {
         Population population = side.population();
         if (!population.isCounted()) {
@@ -146,7 +147,7 @@ public record OperationValues(
                         .flatMapToDouble(one -> one.members().stream().mapToDouble(one::weight))
                         .max()
                         .orElse(1);
-        Map<TraceId, Member> members = new HashMap<>();
+        Map<TraceId, StratumMember> members = new HashMap<>();
         for (Sample.Drawn one : strata) {
             one.members().stream()
                     .filter(member -> member.lot() * weight <= 1)
@@ -161,7 +162,10 @@ public record OperationValues(
     }
 
     private static List<Series> compare(
-            Population side, Collection<Member> traces, List<Operation> pair, List<String> warnings)
+            Population side,
+            Collection<StratumMember> traces,
+            List<Operation> pair,
+            List<String> warnings)
             throws InterruptedException {
         if (traces.isEmpty()) {
             return List.of();

@@ -4,9 +4,9 @@ import com.google.common.collect.Maps;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.census.Census;
-import io.tempo.core.census.Member;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.Services;
@@ -255,18 +255,18 @@ public final class Population {
         return amongMembers(membersOf(traces), copies);
     }
 
-    static List<Member> membersOf(Collection<WeightedTrace> traces) {
+    static List<StratumMember> membersOf(Collection<WeightedTrace> traces) {
         return traces.stream()
                 .map(
                         one ->
-                                new Member(
+                                new StratumMember(
                                         one.trace().traceId(),
                                         0,
                                         Figures.unixMillis(one.trace().startNanos()) / 1000))
                 .toList();
     }
 
-    Set<TraceId> amongMembers(Collection<Member> members, Copies copies)
+    Set<TraceId> amongMembers(Collection<StratumMember> members, Copies copies)
             throws InterruptedException {
         return members.isEmpty()
                 ? Set.of()

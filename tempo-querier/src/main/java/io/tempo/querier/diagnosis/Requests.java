@@ -9,9 +9,9 @@ import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.census.Cells;
 import io.tempo.core.census.CensusPlan;
-import io.tempo.core.census.Member;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.census.Tally;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceRequest;
@@ -65,7 +65,7 @@ public final class Requests {
 
         for (Sample.Drawn all : sample.strata()) {
             Sample.Drawn drawn = sample.settled(all);
-            List<Member> tops =
+            List<StratumMember> tops =
                     drawn.members().stream()
                             .filter(
                                     member ->

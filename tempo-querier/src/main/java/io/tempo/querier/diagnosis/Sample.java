@@ -2,8 +2,8 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.census.CensusPlan;
-import io.tempo.core.census.Member;
 import io.tempo.core.census.Stratum;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
@@ -37,7 +37,7 @@ public record Sample(
             Selection traces,
             Optional<DetailsHint> details,
             int spans,
-            BiPredicate<TraceMatch, Member> isUnanswered) {
+            BiPredicate<TraceMatch, StratumMember> isUnanswered) {
 
         Request(Selection traces, Optional<DetailsHint> details, int spans) {
             this(traces, details, spans, (_, _) -> false);
@@ -52,7 +52,7 @@ public record Sample(
     public static final class Drawn {
         private final Stratum stratum;
         private final Tally tally;
-        private final List<Member> members;
+        private final List<StratumMember> members;
 
         /** No member with a higher lot was drawn. */
         private final double limit;
@@ -63,7 +63,7 @@ public record Sample(
         private final double scale;
         private final boolean isComplete;
 
-        Drawn(Stratum stratum, Tally tally, List<Member> members, double limit) {
+        Drawn(Stratum stratum, Tally tally, List<StratumMember> members, double limit) {
             this.stratum = stratum;
             this.tally = tally;
             this.members = members;
@@ -71,12 +71,12 @@ public record Sample(
             hasOthers = members.stream().anyMatch(member -> chance(member) < 1);
             double left = (double) tally.count();
             double estimate = 0;
-            for (Member member : members) {
+            for (StratumMember member : members) {
                 left -= isCertain(member) ? member.units() : 0;
                 estimate += isCertain(member) ? 0 : member.units() / chance(member);
             }
             scale = left / estimate;
-            isComplete = members.stream().mapToLong(Member::units).sum() >= tally.count();
+            isComplete = members.stream().mapToLong(StratumMember::units).sum() >= tally.count();
         }
 
         public Stratum stratum() {
@@ -87,20 +87,20 @@ public record Sample(
             return tally;
         }
 
-        public List<Member> members() {
+        public List<StratumMember> members() {
             return members;
         }
 
-        private double chance(Member member) {
+        private double chance(StratumMember member) {
             return Math.min(limit, member.limit());
         }
 
-        private boolean isCertain(Member member) {
+        private boolean isCertain(StratumMember member) {
             return hasOthers && chance(member) == 1;
         }
 
         /** How much of the count each unit of a member stands for. Together they have all of it. */
-        public double weight(Member member) {
+        public double weight(StratumMember member) {
             return isCertain(member) || isComplete ? 1 : scale / chance(member);
         }
 
@@ -116,7 +116,7 @@ public record Sample(
                             stratum, tally, members.subList(0, count), members.get(count).lot());
         }
 
-        Drawn where(Predicate<Member> wanted) {
+        Drawn where(Predicate<StratumMember> wanted) {
             return new Drawn(stratum, tally, members.stream().filter(wanted).toList(), limit);
         }
     }

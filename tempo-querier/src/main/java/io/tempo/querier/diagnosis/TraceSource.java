@@ -3,7 +3,7 @@ package io.tempo.querier.diagnosis;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.census.Census;
 import io.tempo.core.census.CensusPlan;
-import io.tempo.core.census.Member;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
@@ -70,7 +70,7 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     }
 
     /** Runs a search on some traces. */
-    List<TraceMatch> search(Search search, Collection<Member> traces, Copies copies)
+    List<TraceMatch> search(Search search, Collection<StratumMember> traces, Copies copies)
             throws InterruptedException {
         return queries.search(task(search), traces, copies);
     }
@@ -81,7 +81,8 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     }
 
     /** Runs a metrics query on some traces. */
-    MetricsAnswer metrics(String query, TimeAxis axis, Collection<Member> traces, Copies copies)
+    MetricsAnswer metrics(
+            String query, TimeAxis axis, Collection<StratumMember> traces, Copies copies)
             throws InterruptedException {
         return queries.metrics(task(query, axis), traces, copies);
     }

@@ -5,9 +5,9 @@ import static java.util.stream.Collectors.partitioningBy;
 import static java.util.stream.Collectors.toCollection;
 
 import io.tempo.core.cause.DetailsHint;
-import io.tempo.core.census.Member;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceOrder;
@@ -54,7 +54,7 @@ final class Traffic {
                         ? 1
                         : population.census().of(Kind.TRACE).values().stream()
                                 .flatMap(tally -> tally.members().stream())
-                                .mapToDouble(Member::limit)
+                                .mapToDouble(StratumMember::limit)
                                 .min()
                                 .orElse(0);
         this.all = all;

@@ -3,7 +3,7 @@ package io.tempo.querier.frontend;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.census.Census;
-import io.tempo.core.census.Member;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
@@ -133,7 +133,7 @@ public final class PageQueries {
 
     /** Those of some traces that a search finds, each joined from its parts. */
     public List<TraceMatch> search(
-            SearchTask task, Collection<Member> traces, TraceSubset.Copies copies)
+            SearchTask task, Collection<StratumMember> traces, TraceSubset.Copies copies)
             throws InterruptedException {
         TopTraces top =
                 new TopTraces(task.order(), task.limits().traces(), () -> 0, Long.MAX_VALUE);
@@ -147,19 +147,20 @@ public final class PageQueries {
 
     /** The series of some traces, each joined from its parts. */
     public MetricsAnswer metrics(
-            SeriesTask task, Collection<Member> traces, TraceSubset.Copies copies)
+            SeriesTask task, Collection<StratumMember> traces, TraceSubset.Copies copies)
             throws InterruptedException {
         return new SeriesMerger(session, task, 0).answer(joins(task, traces, copies));
     }
 
     /** Nothing says where the other parts of a trace are, so all places near it are asked. */
     private List<PlannedJob> joins(
-            Task.OfTables<?> task, Collection<Member> traces, TraceSubset.Copies copies)
+            Task.OfTables<?> task, Collection<StratumMember> traces, TraceSubset.Copies copies)
             throws InterruptedException {
         Map<TraceId, Long> seconds = new HashMap<>();
         traces.forEach(one -> seconds.put(one.trace(), one.second()));
         TraceIds all = TraceIds.of(seconds.keySet());
-        LongSummaryStatistics times = traces.stream().mapToLong(Member::second).summaryStatistics();
+        LongSummaryStatistics times =
+                traces.stream().mapToLong(StratumMember::second).summaryStatistics();
         List<PlannedJob> jobs = new ArrayList<>();
         for (Sources sources : session.sources()) {
             List<PlaceShare> shares =

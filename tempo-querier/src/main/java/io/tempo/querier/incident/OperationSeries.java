@@ -93,12 +93,12 @@ final class OperationSeries {
         operations.forEach(
                 (key, calls) ->
                         Stream.concat(
-                                        Periods.ofDurations(
+                                        PeriodSearch.ofDurations(
                                                 calls.logDurations, calls.counts, SLOWER)
                                                 .stream(),
                                         key.isEntry
                                                 ? Stream.empty()
-                                                : Periods.ofEvents(
+                                                : PeriodSearch.ofEvents(
                                                         calls.counts,
                                                         entries.get(key.service),
                                                         MORE_CALLS)
@@ -132,7 +132,7 @@ final class OperationSeries {
     /** The periods in which a group had more errors, for each call of its operation. */
     List<Suspect> errors(ErrorReport.Group group) {
         double[] counts = countsOf(group);
-        return Periods.ofEvents(
+        return PeriodSearch.ofEvents(
                         counts,
                         callsOf(group.service(), group.operation())
                                 .map(Calls::weighted)

@@ -4,9 +4,9 @@ import com.google.common.collect.Streams;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.census.Member;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.search.SpanMatch;
@@ -124,7 +124,7 @@ final class SampledCalls {
 
     private List<CallGroup> divided(CallGroup group, Sample.Drawn drawn) {
         List<CallGroup> shares = new ArrayList<>();
-        for (Member member : drawn.members()) {
+        for (StratumMember member : drawn.members()) {
             TraceMatch trace = sample.found().get(member.trace());
             String id = HexFormat.of().toHexDigits(member.spanId());
             // The outcome is the caller's: that was counted.
@@ -158,7 +158,7 @@ final class SampledCalls {
                                         .distinct()
                                         .count()
                                 <= 1;
-        ToDoubleFunction<Member> calls = member -> drawn.weight(member) * member.units();
+        ToDoubleFunction<StratumMember> calls = member -> drawn.weight(member) * member.units();
         double scale = group.calls().value() / drawn.members().stream().mapToDouble(calls).sum();
         return Streams.zip(
                         shares.stream(),
@@ -171,9 +171,9 @@ final class SampledCalls {
     }
 
     private List<CallGroup> uncounted(Sample.Drawn orphans) {
-        List<Member> members = orphans.members();
+        List<StratumMember> members = orphans.members();
         List<CallGroup> calls = new ArrayList<>();
-        for (Member member : members) {
+        for (StratumMember member : members) {
             TraceMatch trace = sample.found().get(member.trace());
             spanOf(trace, member)
                     .filter(span -> !isCountedAtCaller(trace, span))
@@ -225,7 +225,7 @@ final class SampledCalls {
         return CallGroup.of(span, Count.NONE).stream().anyMatch(call -> !call.isAnswered());
     }
 
-    private static Optional<SpanMatch> spanOf(TraceMatch trace, Member member) {
+    private static Optional<SpanMatch> spanOf(TraceMatch trace, StratumMember member) {
         return spans(trace).filter(span -> span.spanId() == member.spanId()).findFirst();
     }
 

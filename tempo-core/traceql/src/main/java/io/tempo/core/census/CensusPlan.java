@@ -12,7 +12,8 @@ import java.util.Set;
  * @param endSecond the last that counts. It belongs to the last step, even if it would begin one
  * @param members for each kind that is counted, the members to keep of each of its strata. Requests
  *     are counted together with doubtful tops, and orphans with unanswered calls
- * @param leastShare members whose {@link Member#lot} is below this are kept beyond that number
+ * @param leastShare members whose {@link StratumMember#lot} is below this are kept beyond that
+ *     number
  */
 public record CensusPlan(
         long startSecond,

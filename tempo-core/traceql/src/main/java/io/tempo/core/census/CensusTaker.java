@@ -377,7 +377,7 @@ public final class CensusTaker {
         tally.add(plan, second, bin, 1);
         int most = members[kind.ordinal()];
         if (most > 0 && tally.takes(lot)) {
-            tally.add(new Member(id, spanId, second));
+            tally.add(new StratumMember(id, spanId, second));
             tally.trim(most, plan.leastShare());
         }
     }

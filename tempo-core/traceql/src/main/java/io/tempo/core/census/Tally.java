@@ -24,13 +24,13 @@ public final class Tally {
 
     private final Cells cells = new Cells();
     private final Cells logDurations = new Cells();
-    private final TreeMap<Double, Member> members = new TreeMap<>();
+    private final TreeMap<Double, StratumMember> members = new TreeMap<>();
     private long count;
     private long firstSecond = Long.MAX_VALUE;
     private long lastSecond;
 
     /** A trace from outside of the time range, in case that no member is within it. */
-    private Member standIn;
+    private StratumMember standIn;
 
     private double limit = Double.POSITIVE_INFINITY;
 
@@ -81,7 +81,7 @@ public final class Tally {
      * The sample, by ascending lot. If no member is within the time range, it is a trace of the
      * stratum from outside.
      */
-    public List<Member> members() {
+    public List<StratumMember> members() {
         return members.isEmpty()
                 ? Stream.ofNullable(standIn).toList()
                 : members.values().stream().map(member -> member.within(limit)).toList();
@@ -99,8 +99,8 @@ public final class Tally {
         return lot < limit;
     }
 
-    void add(Member member) {
-        members.merge(member.lot(), member, Member::plus);
+    void add(StratumMember member) {
+        members.merge(member.lot(), member, StratumMember::plus);
     }
 
     /** Drops the members after the first so many, unless their lot is below a share. */
@@ -133,7 +133,7 @@ public final class Tally {
             firstSecond = first;
             lastSecond = Math.max(lastSecond, other.lastSecond);
         }
-        for (Member member : other.members()) {
+        for (StratumMember member : other.members()) {
             if (!plan.covers(member.second())) {
                 standIn = member;
             } else if (takes(member.lot())) {
@@ -170,9 +170,9 @@ public final class Tally {
 
         out.writeUInt64NoTag(firstSecond);
         out.writeUInt64NoTag(lastSecond);
-        List<Member> known = members();
+        List<StratumMember> known = members();
         out.writeUInt32NoTag(known.size());
-        for (Member member : known) {
+        for (StratumMember member : known) {
             out.writeFixed64NoTag(member.trace().high());
             out.writeFixed64NoTag(member.trace().low());
             out.writeUInt64NoTag(member.spanId());
@@ -192,7 +192,7 @@ public final class Tally {
         for (int left = in.readUInt32(); left > 0; left--) {
             TraceId trace = new TraceId(in.readFixed64(), in.readFixed64());
             tally.add(
-                    new Member(
+                    new StratumMember(
                             trace,
                             in.readUInt64(),
                             in.readUInt64(),

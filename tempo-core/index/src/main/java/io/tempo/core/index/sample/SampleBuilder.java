@@ -3,8 +3,8 @@ package io.tempo.core.index.sample;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.census.Census;
 import io.tempo.core.census.CensusPlan;
-import io.tempo.core.census.Member;
 import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
@@ -90,7 +90,7 @@ final class SampleBuilder implements IndexPart.Builder {
         census.tallies()
                 .forEach(
                         (stratum, tally) -> {
-                            List<Member> members = tally.members();
+                            List<StratumMember> members = tally.members();
                             for (int rank = 0; rank < members.size(); rank++) {
                                 double share = (double) rank / members.size();
                                 priorities.merge(

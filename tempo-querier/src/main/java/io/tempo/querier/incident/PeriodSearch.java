@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * the next among the steps that are left. A period must begin at once, which a daily curve does
  * not.
  */
-final class Periods {
+final class PeriodSearch {
 
     /** Standard deviations; many, since thousands of runs of hundreds of series are tried. */
     static final double SIGNIFICANT = 5;
@@ -42,7 +42,7 @@ final class Periods {
         double events(double ratio, double weight);
     }
 
-    private Periods(double[] sums, double[] weights, Model model) {
+    private PeriodSearch(double[] sums, double[] weights, Model model) {
         this.sums = sums.clone();
         this.weights = weights.clone();
         this.model = model;
@@ -53,7 +53,7 @@ final class Periods {
         double[] weights = new double[trials.length];
         // An event whose trial is counted in another step, or not at all, was tried too.
         Arrays.setAll(weights, step -> trials[step] == 0 ? events[step] : trials[step]);
-        return new Periods(
+        return new PeriodSearch(
                         events,
                         weights,
                         new Model() {
@@ -97,7 +97,7 @@ final class Periods {
     static List<Period> ofDurations(double[] logSums, double[] calls, double factor) {
         double change = Math.log(factor) / Math.log(2);
         double deviation = deviation(logSums, calls);
-        return new Periods(
+        return new PeriodSearch(
                         logSums,
                         calls,
                         new Model() {

@@ -14,15 +14,15 @@ import io.tempo.core.search.TraceOrder;
  * @param limit the place that it comes from had all traces of the stratum whose {@link #lot} is
  *     below this; at most 1
  */
-public record Member(TraceId trace, long spanId, long second, int units, double limit) {
+public record StratumMember(TraceId trace, long spanId, long second, int units, double limit) {
 
     /** A trace from a place that has all. */
-    public Member(TraceId trace, long spanId, long second) {
+    public StratumMember(TraceId trace, long spanId, long second) {
         this(trace, spanId, second, 1, 1);
     }
 
-    Member within(double lower) {
-        return lower < limit ? new Member(trace, spanId, second, units, lower) : this;
+    StratumMember within(double lower) {
+        return lower < limit ? new StratumMember(trace, spanId, second, units, lower) : this;
     }
 
     /** A number from 0 to 1 that follows from the id, so all parts of a trace have the same. */
@@ -30,8 +30,8 @@ public record Member(TraceId trace, long spanId, long second, int units, double 
         return TraceOrder.shareUpTo(trace);
     }
 
-    Member plus(Member other) {
-        return new Member(
+    StratumMember plus(StratumMember other) {
+        return new StratumMember(
                 trace,
                 spanId,
                 second,
