@@ -94,7 +94,7 @@ final class SampleRemovalTest {
         List<Long> traces = new ArrayList<>();
         for (ObjectInfo object : world.objects.list(TENANT.value() + "/")) {
             if (object.key().endsWith(IndexStore.BLOCK_INDEX)) {
-                UUID block = UUID.fromString(object.key().split("/")[1]);
+                UUID block = UUID.fromString(object.key().split("/", 3)[1]);
                 StoredSample sample =
                         SamplePart.open(
                                         indexes.open(

@@ -62,7 +62,7 @@ final class SplitOrders {
     }
 
     private Span.Builder root(String name, long minute, int number, int count) {
-        long nanos = minute * SECOND + 1000 + number * 60 * SECOND / count;
+        long nanos = minute * SECOND + 1000 + number * 60L * SECOND / count;
         Span.Builder root =
                 Span.newBuilder()
                         .setTraceId(bytes(16))
