@@ -20,9 +20,11 @@ final class McpDiagnosis {
                     "query", "only the traces that this TraceQL query finds; all if left out");
 
     private final DiagnosisApi api;
+    private final McpStackTraces stackTraces;
     private final Clock clock;
 
-    McpDiagnosis(DiagnosisApi api, Clock clock) {
+    McpDiagnosis(DiagnosisApi api, McpStackTraces stackTraces, Clock clock) {
+        this.stackTraces = stackTraces;
         this.api = api;
         this.clock = clock;
     }
@@ -43,8 +45,9 @@ final class McpDiagnosis {
                         "get-errors",
                         "Says why requests fail: groups the errors of a time range by where they"
                             + " began, and tells those that made requests fail from handled ones."
-                            + " New and growing errors come first. With group_id it says who is hit"
-                            + " by one group: tenants, users, versions and pods.",
+                            + " New and growing errors come first, with the top of a stack trace."
+                            + " With group_id it gives more of that, and says who is hit by one"
+                            + " group: tenants, users, versions and pods.",
                         McpRange.arguments(
                                 QUERY,
                                 Tool.Argument.optional(
@@ -111,6 +114,7 @@ final class McpDiagnosis {
                         group == null
                                 ? api.errors(parameters, caller)
                                 : api.impact(group, parameters, caller));
+        stackTraces.addTo(answer, caller);
         McpForm form = McpForm.SHORT.unlessIn(arguments);
         if (form == McpForm.SHORT) {
             // The generated queries are half of a list; a group's own answer has its query.

@@ -69,7 +69,7 @@ final class McpTools {
                         this::search));
         tools.addAll(metrics.tools());
         tools.add(new McpTrace(traces).tool());
-        tools.addAll(new McpDiagnosis(diagnosis, clock).tools());
+        tools.addAll(new McpDiagnosis(diagnosis, new McpStackTraces(traces), clock).tools());
         tools.add(map.tool());
         tools.add(
                 new Tool<>(

@@ -242,6 +242,8 @@ class DiagnosisTest {
         assertThat(command("errors")).contains(group, "payment POST to bank.example");
         assertThat(command("errors", "--group", group)).contains(hit);
         assertThat(tool("get-errors").at("/groups/0/id").asText()).isEqualTo(group);
+        assertThat(tool("get-errors").at("/groups/0/stackTrace").asText())
+                .contains("BankClient.charge");
         assertThat(tool("get-errors", "group_id", group).path("text").asText()).isEqualTo(hit);
     }
 
