@@ -20,6 +20,8 @@ export interface Edge {
   refused: number;
   /** Failed calls to a service that has no span for them. */
   unanswered: number;
+  /** Whether its calls ceased when the caller began to fail. */
+  stopped: boolean;
   p95Ms: number;
   /** Whether only span links show it. Then it has no figures. */
   linked: boolean;

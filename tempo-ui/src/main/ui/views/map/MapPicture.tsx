@@ -6,7 +6,7 @@ import { hue } from '../../parts/colour';
 import { about, amount, count, shortened } from '../../parts/format';
 import { Viewport } from '../../parts/Viewport';
 import { linkTo, type View } from '../../state/url';
-import { curve, NODE, placeLabels, type Drawing } from './drawing';
+import { curve, isWrong, NODE, placeLabels, type Drawing } from './drawing';
 import { tracesLink } from './links';
 
 /** From this share of failures on, an arrow is bold and a node is filled. */
@@ -28,21 +28,21 @@ interface Props {
 export function MapPicture({ nodes, drawing, view }: Props) {
   const [pointed, setPointed] = useState<Edge | MapNode>();
   // Failing edges are drawn last, on top.
-  const edges = [...drawing.lines.keys()].sort((a, b) => a.failed - b.failed);
+  const edges = [...drawing.lines.keys()].sort((a, b) => Number(a.stopped) - Number(b.stopped) || a.failed - b.failed);
   const labels = useMemo(
     () =>
       placeLabels(
         drawing,
         new Map(
           edges
-            .filter(({ failed }) => failed > 0)
+            .filter(isWrong)
             .reverse()
             .map((edge) => [edge, CHARACTER * labelOf(edge).length + 4]),
         ),
       ),
     [drawing],
   );
-  const worst = edges.at(-1)?.failed ? drawing.lines.get(edges.at(-1)!) : undefined;
+  const worst = edges.some(isWrong) ? drawing.lines.get(edges.at(-1)!) : undefined;
   const most = Math.max(1, ...edges.map(({ calls }) => calls));
   const near = new Set(
     edges.filter(
@@ -96,11 +96,11 @@ export function MapPicture({ nodes, drawing, view }: Props) {
             >
               <path class="reach" d={path} />
               <path
-                class={`call ${lookOf(edge.failed, edge.calls)}`}
+                class={`call ${edge.stopped ? 'bad often' : lookOf(edge.failed, edge.calls)}`}
                 d={path}
-                stroke-dasharray={edge.linked ? '5 4' : undefined}
+                stroke-dasharray={edge.linked ? '5 4' : edge.stopped ? '3 5' : undefined}
                 stroke-width={1.1 + 1.2 * Math.sqrt(edge.calls / most)}
-                marker-end={`url(#arrow${edge.failed > 0 ? 'bad' : ''})`}
+                marker-end={`url(#arrow${isWrong(edge) ? 'bad' : ''})`}
               />
               {label && (
                 <text class="wrongs" x={label.x + label.width / 2} y={label.y + 12} text-anchor="middle">
@@ -159,8 +159,8 @@ function lookOf(failed: number, all: number): string {
   return failed === 0 ? '' : failed >= Math.max(OFTEN * all, Math.min(SEVERAL, all / 2)) ? 'bad often' : 'bad';
 }
 
-function labelOf({ failed, calls }: Edge): string {
-  return failed < calls / 100 ? '<1%' : amount(failed / calls, 'share');
+function labelOf({ failed, calls, stopped }: Edge): string {
+  return stopped ? 'stopped' : failed < calls / 100 ? '<1%' : amount(failed / calls, 'share');
 }
 
 function figuresOf(part: Edge | MapNode, nodes: Map<string, MapNode>): string {

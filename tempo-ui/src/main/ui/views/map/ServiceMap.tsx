@@ -143,7 +143,7 @@ function Name({ node, edges, view }: { node: MapNode; edges: Edge[]; view: View 
 }
 
 function Figures({ edge, view }: { edge: Edge; view: View }) {
-  const { calls, failed, refused, unanswered, p95Ms, linked, estimated } = edge;
+  const { calls, failed, refused, unanswered, stopped, p95Ms, linked, estimated } = edge;
   return (
     <>
       <td>
@@ -158,6 +158,14 @@ function Figures({ edge, view }: { edge: Edge; view: View }) {
           </a>
         ) : (
           !linked && '0'
+        )}
+        {stopped && (
+          <span
+            class="wrongs"
+            title="There have been no calls since the caller began to fail: it may be unable to connect"
+          >
+            {' · stopped'}
+          </span>
         )}
         {unanswered > 0 && (
           <span

@@ -54,7 +54,7 @@ export function draw(nodes: MapNode[], edges: Edge[], all: boolean): Drawing {
   const leftOut = new Set<string>();
   for (const edge of byImportance(edges).slice(0, READABLE.edges)) {
     // Without the way to it, a service would look like an entry.
-    const isCutOff = edge.failed === 0 && leftOut.has(edge.from) && !chosen.some(({ to }) => to === edge.from);
+    const isCutOff = !isWrong(edge) && leftOut.has(edge.from) && !chosen.some(({ to }) => to === edge.from);
     if (!isCutOff && fits(layoutOf([...chosen, edge]))) {
       chosen.push(edge);
     } else {
@@ -62,6 +62,10 @@ export function draw(nodes: MapNode[], edges: Edge[], all: boolean): Drawing {
     }
   }
   return measured(layoutOf(chosen), chosen);
+}
+
+export function isWrong({ failed, stopped }: Edge): boolean {
+  return failed > 0 || stopped;
 }
 
 /** The nodes with failed requests that are on no failing edge, such as a worker; the worst first. */
@@ -73,7 +77,7 @@ export function failingAlone(nodes: MapNode[], edges: Edge[]): MapNode[] {
 /** The failing edges; then for each edge in turn, those between services first, the busiest way to it. */
 function byImportance(edges: Edge[]): Edge[] {
   const busiestInto = new Map([...edges].sort((a, b) => a.calls - b.calls).map((edge) => [edge.to, edge]));
-  const ordered = new Set(edges.filter(({ failed }) => failed > 0));
+  const ordered = new Set(edges.filter(isWrong));
   for (const edge of [...ordered, ...edges.filter(({ to }) => to.startsWith('service:')), ...edges]) {
     const way = new Set([edge]);
     for (

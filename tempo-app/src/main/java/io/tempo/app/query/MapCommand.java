@@ -51,7 +51,8 @@ final class MapCommand extends SelectionCommand {
                 table.add(
                         from,
                         to,
-                        figure(edge, "calls"),
+                        figure(edge, "calls")
+                                + (edge.path("stopped").asBoolean() ? ", stopped" : ""),
                         figure(edge, "failed"),
                         figure(edge, "unanswered"),
                         figure(edge, "refused"),

@@ -9,6 +9,7 @@ import io.tempo.querier.map.ServiceMap.Node;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -67,7 +68,44 @@ final class CallEdges {
                             + " answered: "
                             + leftOut);
         }
-        return edges.entrySet().stream().map(edge -> edge(edge.getKey(), edge.getValue())).toList();
+        Set<Ends> stopped = stopped(edges, nowSeconds);
+        return edges.entrySet().stream()
+                .map(edge -> edge(edge.getKey(), edge.getValue(), stopped.contains(edge.getKey())))
+                .toList();
+    }
+
+    /**
+     * The edges without calls since their caller began to fail. Some clients make no span if they
+     * cannot connect, so that no call shows the failure.
+     */
+    private Set<Ends> stopped(Map<Ends, List<CallGroup>> edges, long nowSeconds)
+            throws InterruptedException {
+        Set<Ends> stopped = new HashSet<>();
+        for (Outage outage : Outage.ongoingIn(source.population(), nowSeconds - ARRIVING_SECONDS)) {
+            List<CallGroup> since =
+                    CallGroup.find(
+                                    source,
+                                    new Selection(
+                                            traces.query(),
+                                            outage.startSeconds(),
+                                            traces.endSeconds()))
+                            .stream()
+                            .filter(group -> group.caller().equals(outage.service()))
+                            .toList();
+            if (2 * count(since, group -> group.outcome() == SpanOutcome.FAILED)
+                    < outage.failed()) {
+                Set<Ends> called = byEnds(since).keySet();
+                edges.forEach(
+                        (ends, groups) -> {
+                            if (ends.from().equals(Node.serviceId(outage.service()))
+                                    && !called.contains(ends)
+                                    && outage.misses(count(groups, _ -> true))) {
+                                stopped.add(ends);
+                            }
+                        });
+            }
+        }
+        return stopped;
     }
 
     /** Learns from the time before, and from the traces that the query does not select. */
@@ -136,7 +174,7 @@ final class CallEdges {
         return Node.id(target.kind(), name.isEmpty() ? "unknown" : name);
     }
 
-    private static Edge edge(Ends ends, List<CallGroup> groups) {
+    private static Edge edge(Ends ends, List<CallGroup> groups, boolean stopped) {
         Predicate<CallGroup> failed = group -> group.outcome() == SpanOutcome.FAILED;
         boolean toService = ends.to().startsWith(Node.serviceId(""));
         List<String> conditions =
@@ -149,6 +187,7 @@ final class CallEdges {
                 count(groups, failed),
                 count(groups, group -> group.outcome() == SpanOutcome.REFUSED),
                 toService ? count(groups, failed.and(group -> !group.isAnswered())) : 0,
+                stopped,
                 Math.round(p95Seconds * 1e9) / 1e6,
                 false,
                 sum(groups, _ -> true).isEstimate(),

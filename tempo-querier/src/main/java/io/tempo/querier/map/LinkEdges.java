@@ -73,6 +73,7 @@ final class LinkEdges {
                                     0,
                                     0,
                                     0,
+                                    false,
                                     0,
                                     true,
                                     false,

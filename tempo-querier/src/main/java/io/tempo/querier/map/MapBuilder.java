@@ -124,7 +124,8 @@ public final class MapBuilder {
     /** The map of what was added. */
     public ServiceMap build() {
         edges.sort(
-                Comparator.comparingLong(Edge::failed)
+                Comparator.comparing(Edge::stopped)
+                        .thenComparingLong(Edge::failed)
                         .thenComparingLong(Edge::calls)
                         .reversed()
                         .thenComparing(Edge::from)

@@ -20,6 +20,9 @@ import java.util.stream.Stream;
 /** The queries of one map. Calls block, and fail as those of the frontend do. For one thread. */
 final class MapSource {
 
+    /** Enough to tell when an {@link Outage} began. */
+    private static final int STEPS = 60;
+
     private final TraceSource source;
     private final Selection traces;
     private final Set<String> warnings = new LinkedHashSet<>();
@@ -37,7 +40,7 @@ final class MapSource {
                     Population.of(
                             source,
                             traces,
-                            traces.seconds(),
+                            Math.ceilDiv(traces.seconds(), STEPS),
                             Kind.ENTRY,
                             Kind.ORPHAN,
                             Kind.UNANSWERED);

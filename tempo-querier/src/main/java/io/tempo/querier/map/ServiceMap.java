@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * The answer of {@code /api/map}.
  *
- * @param edges those with the most failed calls first, then the busiest
+ * @param edges those that stopped or have the most failed calls first, then the busiest
  */
 public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnings) {
 
@@ -51,6 +51,7 @@ public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnin
      * The calls from one node to another, by their ids.
      *
      * @param unanswered failed calls to a service that has no span for them
+     * @param stopped whether its calls ceased when the caller began to fail
      * @param linked whether only span links show it; then it has no figures
      * @param estimated whether its figures come in part from a sample
      * @param condition TraceQL, without braces, that selects one span for each call
@@ -62,6 +63,7 @@ public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnin
             long failed,
             long refused,
             long unanswered,
+            boolean stopped,
             double p95Ms,
             boolean linked,
             boolean estimated,

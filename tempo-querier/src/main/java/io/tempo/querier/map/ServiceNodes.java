@@ -52,6 +52,7 @@ final class ServiceNodes {
                 edge.failed(),
                 edge.refused(),
                 edge.unanswered(),
+                edge.stopped(),
                 edge.p95Ms(),
                 edge.linked(),
                 edge.estimated(),

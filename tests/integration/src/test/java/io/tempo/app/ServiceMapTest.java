@@ -77,6 +77,29 @@ class ServiceMapTest {
     }
 
     @Test
+    void callsThatCeaseWhenTheirCallerBeginsToFailHaveStopped() throws Exception {
+        for (int i = 0; i < 120; i++) {
+            boolean isDown = i >= 80;
+            second += i % 20 == 0 ? 1 : 0;
+            Sent shop = root("shop");
+            Sent cron = root("cron");
+            Sent mailer = root("mailer");
+            shop.calls(DATABASE);
+            if (isDown) {
+                shop.fails();
+                mailer.fails().calls("server.address=smtp").fails();
+            } else {
+                shop.calls("db.system=redis");
+                cron.calls("db.system=redis");
+                mailer.calls(DATABASE);
+            }
+        }
+        assertThat(edges(""))
+                .filteredOn(edge -> edge.endsWith("stopped"))
+                .containsExactly("shop > database:redis: 0 of 80, stopped");
+    }
+
+    @Test
     void everyFailedCallIsOnOneEdge() throws Exception {
         root("nested")
                 .calls(DATABASE)
@@ -203,12 +226,13 @@ class ServiceMapTest {
     }
 
     private static String text(JsonNode edge) {
-        return "%s > %s: %s of %s"
+        return "%s > %s: %s of %s%s"
                 .formatted(
                         edge.path("from").asText(),
                         edge.path("to").asText(),
                         edge.path("failed"),
-                        edge.path("calls"))
+                        edge.path("calls"),
+                        edge.path("stopped").asBoolean() ? ", stopped" : "")
                 .replace("service:", "");
     }
 
