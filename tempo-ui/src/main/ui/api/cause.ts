@@ -28,6 +28,8 @@ export interface Diagnosis {
     /** Of the root, if they differ from what was sent. */
     rootService?: string;
     rootOperation?: string;
+    /** Of the root or the top span, as `namespace/name`; missing without a namespace. */
+    fullService?: string;
     /** The path, and the route in another service, if the name is only a method. */
     path?: string;
     operation?: string;

@@ -1,6 +1,7 @@
 import type { Range } from '../state/range';
 import { askJson } from './client';
-import type { Impact } from './errors';
+import type { Example, Impact } from './errors';
+import { stepOf } from './metrics';
 
 /** A period in which one operation differed from the time before. */
 export interface Incident {
@@ -18,6 +19,8 @@ export interface Incident {
   estimated: boolean;
   /** `group` is the id of a group of errors. */
   cause: { group: string; exceptionType: string; message: string } | null;
+  /** A span with the error of the cause, if there is one. */
+  example: Example | null;
   shared: Impact['fields'];
   /** A version of the service that appeared at the start. */
   release: { version: string } | null;
@@ -35,5 +38,7 @@ export interface Incidents {
 }
 
 export function incidentsOf(q: string, range: Range, signal: AbortSignal): Promise<Incidents> {
-  return askJson('api/incidents', { q, ...range }, signal);
+  // Steps that moved with the clock would give an incident another start each time.
+  const step = stepOf(range);
+  return askJson('api/incidents', { q, start: step * Math.ceil(range.start / step), end: range.end, step }, signal);
 }

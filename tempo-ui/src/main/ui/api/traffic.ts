@@ -14,7 +14,9 @@ const HINT = 'extrapolate=true';
 interface Probe {
   view: string;
   until: number;
-  signal?: AbortSignal;
+  /** The signals of the requests that wait for it. It is aborted with the last of them. */
+  waiting: Set<AbortSignal | undefined>;
+  control: AbortController;
   sampled: boolean | Promise<boolean>;
 }
 
@@ -52,26 +54,37 @@ async function weighted<T>(query: string, ask: (query: string) => Promise<T>, si
 function isSampled(signal?: AbortSignal): Probe['sampled'] {
   const { tenant, since, start, end } = currentView();
   const view = JSON.stringify([tenant, since, start, end]);
-  // A probe that still runs ends with its signal, so only requests with that signal can share it.
-  if (last?.view === view && last.until > Date.now() && (typeof last.sampled === 'boolean' || last.signal === signal)) {
-    return last.sampled;
-  }
-  const sampled: Promise<boolean> = askJson<{ withThreshold: number }>(
+  const probe =
+    last?.view === view && last.until > Date.now() && !last.control.signal.aborted ? last : (last = probeOf(view));
+  probe.waiting.add(signal);
+  signal?.addEventListener('abort', () => {
+    probe.waiting.delete(signal);
+    if (probe.waiting.size === 0 && typeof probe.sampled !== 'boolean') {
+      probe.control.abort();
+    }
+  });
+  return probe.sampled;
+}
+
+function probeOf(view: string): Probe {
+  const control = new AbortController();
+  const sampled = askJson<{ withThreshold: number }>(
     'api/sampling',
     { ...rangeOf(currentView()) },
-    signal,
+    control.signal,
   ).then(
     ({ withThreshold }) => (probe.sampled = withThreshold > 0),
     (failure: Error) => {
-      if (!signal?.aborted) {
+      if (!control.signal.aborted) {
         reportNote(
           `The figures count only stored traces, which may be sampled. Run the query again to check: ${failure.message}`,
         );
+        // The next query asks again.
+        control.abort();
       }
       return false;
     },
   );
-  const probe: Probe = { view, until: Date.now() + REMEMBERED_MS, signal, sampled };
-  last = probe;
-  return sampled;
+  const probe: Probe = { view, until: Date.now() + REMEMBERED_MS, waiting: new Set(), control, sampled };
+  return probe;
 }

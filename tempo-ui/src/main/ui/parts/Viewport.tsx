@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { useWidth } from './Parts';
 
@@ -46,7 +46,7 @@ export function Viewport({ label, width: wide, height: high, centre, children }:
         high * first > height ? Math.min(0, height / 2 - centre.y * first) : (height - high * first) / 2,
       ]
     : [0, (height - high * first) / 2];
-  useEffect(() => setMoved(first > least ? { scale: first, x: left, y: top } : undefined), [wide, high, width]);
+  useLayoutEffect(() => setMoved(first > least ? { scale: first, x: left, y: top } : undefined), [wide, high, width]);
   const now = moved ?? { scale: least, x: (width - wide * least) / 2, y: (height - high * least) / 2 };
   // The centre of the viewport stays within the picture.
   const move = ({ scale, x, y }: Transform) =>

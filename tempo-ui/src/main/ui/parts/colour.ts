@@ -1,5 +1,7 @@
 import { createContext } from 'preact';
 
+import { storedList } from '../state/stored';
+
 export interface Colour {
   [property: string]: string;
   '--hue': string;
@@ -10,26 +12,30 @@ export interface Colour {
 const HUES = [255, 150, 75, 310, 200, 115, 345];
 const COLOURS = 2 * HUES.length;
 
-const KEY = 'tempo-colours';
-/** The colours that services have got in this tab. */
-const given = new Map<string, number>();
-try {
-  (JSON.parse(sessionStorage.getItem(KEY) ?? '[]') as [string, number][]).forEach((entry) => given.set(...entry));
-  addEventListener('pagehide', () => sessionStorage.setItem(KEY, JSON.stringify([...given])));
-} catch {
-  // Without storage, they are given anew on each load.
-}
+const MOST_REMEMBERED = 200;
+/** Pairs of the hash of a service and its colour, so that a service keeps its colour in all tabs and visits. */
+const remembered = storedList(
+  'colours',
+  (value): value is [number, number] => Array.isArray(value) && value.length === 2 && value.every(Number.isInteger),
+);
+const given = new Map<number, number>();
 
-/** The colour that the name hashes to; if another service has that, the next free one as long as there is one. */
+/** The colour that the name hashes to, or the next of those that the fewest services have. */
 function indexOf(service: string): number {
-  if (!given.has(service) && given.size < COLOURS) {
-    let index = hashOf(service);
-    while ([...given.values()].includes(index)) {
-      index = (index + 1) % COLOURS;
+  const hash = hashOf(service);
+  if (!given.has(hash) && given.size < MOST_REMEMBERED) {
+    remembered.all().forEach(([other, index]) => given.has(other) || given.set(other, index));
+    if (!given.has(hash)) {
+      const users = (index: number) => [...given.values()].filter((one) => one === index).length;
+      const candidates = Array.from({ length: COLOURS }, (_, i) => (hash + i) % COLOURS);
+      given.set(
+        hash,
+        candidates.reduce((best, index) => (users(index) < users(best) ? index : best)),
+      );
+      remembered.set([...given].slice(0, MOST_REMEMBERED));
     }
-    given.set(service, index);
   }
-  return given.get(service) ?? hashOf(service);
+  return given.get(hash) ?? hash % COLOURS;
 }
 
 /** By FNV-1a. */
@@ -38,7 +44,7 @@ function hashOf(service: string): number {
   for (let i = 0; i < service.length; i++) {
     hash = Math.imul(hash ^ service.charCodeAt(i), 0x01000193) >>> 0;
   }
-  return hash % COLOURS;
+  return hash;
 }
 
 /** A service's colour. It is the same in all views. */

@@ -44,10 +44,15 @@ export function leavesSpansOpen(query: string): boolean {
 
 const SHORTEST_SECONDS = 60;
 
-/** The part of a range that has spans, if that is under a quarter of it; else the whole range. */
-export async function fitted(spans: string, range: Range, signal: AbortSignal): Promise<Range> {
+/** The part of a range that has spans, if that is under a quarter of it. */
+export async function filledPart(spans: string, range: Range, signal: AbortSignal): Promise<Range | undefined> {
   const query = `${spans} | count_over_time() with (exemplars=false, sample=true)`;
-  return (await fittedSeries(range, (part) => seriesOf(query, part, signal))).range;
+  return partOf(range, (await fittedSeries(range, (part) => seriesOf(query, part, signal))).range);
+}
+
+/** A fitted range, unless it is the one that was asked for. */
+export function partOf(asked: Range, fitted: Range): Range | undefined {
+  return fitted === asked ? undefined : fitted;
 }
 
 /** Asks for series, and again for a part of the range as long as they fill under a quarter of it. */

@@ -8,6 +8,8 @@ const LOOK_EVERY_MILLIS = 1000;
 /** A range moves on by this part of its length, so that long ranges, which cost more, are asked for less often. */
 const PART = 1 / 120;
 const SOONEST_MILLIS = 10_000;
+/** A page rests so many times as long as its last answers took, so that it does not keep a slow server busy. */
+const REST_FACTOR = 3;
 /** What a user opens or points at in order to read it. */
 const READ =
   'main :is(.error-details, .durations .selected, .builder .new, .range form, :is(li, tr, svg, .incident):hover)';
@@ -17,6 +19,8 @@ const held = new Store<number | undefined>(undefined);
 let askedAt = Date.now();
 let isByClock = false;
 let waiting = 0;
+let busySince = 0;
+let restsUntil = 0;
 
 /** Resolves after a time, and not before the tab is visible. */
 export async function pause(millis: number): Promise<void> {
@@ -43,8 +47,11 @@ export function byClock(): boolean {
 
 /** Notes a request. The clock waits for its end, so that those to a slow server do not pile up. */
 export function awaited(request: Promise<unknown>): void {
-  waiting++;
-  void request.finally(() => waiting--);
+  busySince = waiting++ === 0 ? performance.now() : busySince;
+  void request.finally(() => {
+    waiting--;
+    restsUntil = Math.max(restsUntil, Date.now() + REST_FACTOR * (performance.now() - busySince));
+  });
 }
 
 /** Moves the range on at once. */
@@ -73,7 +80,7 @@ export function followClock(): void {
     const asked = JSON.stringify([p, q, since, end, tenant]);
     const range = rangeOf({ since });
     if (asked !== shown) {
-      [shown, askedAt] = [asked, Date.now()];
+      [shown, askedAt, restsUntil] = [asked, Date.now(), 0];
       held.set(undefined);
     }
     const isDue = Date.now() - askedAt >= Math.max(SOONEST_MILLIS, 1000 * PART * (range.end - range.start));
@@ -82,7 +89,7 @@ export function followClock(): void {
     }
     if (isRead()) {
       held.set(askedAt);
-    } else {
+    } else if (Date.now() >= restsUntil) {
       isByClock = true;
       tick();
     }

@@ -29,7 +29,7 @@ export function DifferingAttributes({ changes, sides, view }: Props) {
     <section class="attributes">
       <h2>Attributes that differ</h2>
       {shown.length === 0 && (
-        <p class="hint">No attribute sets the two sides apart, beyond chance and the outcome itself.</p>
+        <p class="hint">No attribute sets the two sides apart as a whole, beyond chance and the outcome itself.</p>
       )}
       <div class="differences">
         {shown.map((difference) => (

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import { changesOf, type SideFigures } from '../../api/changes';
 import { incidentsOf } from '../../api/incidents';
@@ -8,7 +8,7 @@ import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
 import { QueryBar } from '../../query/QueryBar';
 import { againstOf, sidesOf } from '../../query/sides';
-import { fitted, selecting } from '../../query/spanFilters';
+import { filledPart, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
 import { useTicks } from '../../state/clock';
 import { rangeOf, type Range } from '../../state/range';
@@ -26,10 +26,10 @@ export function WhatChanged() {
   const [again, setAgain] = useState(0);
   // On a young server all traces are in the last quarter of the range, which would leave none for the time before.
   const fits = againstOf(view) === 'before' && !view.start;
-  const { value: range } = useAnswer(
-    async (signal) =>
-      fits ? fitted(selecting(view.q ?? ''), rangeOf(view), signal).catch(() => rangeOf(view)) : rangeOf(view),
-    [fits && view.q, fits, view.since, view.start, view.end, view.tenant, again, useTicks()],
+  const whole = useMemo(() => rangeOf(view), [view.since, view.start, view.end, view.tenant, again, useTicks()]);
+  const filled = useAnswer(
+    async (signal) => (fits ? filledPart(selecting(view.q ?? ''), whole, signal).catch(() => undefined) : undefined),
+    [fits && view.q, fits, whole],
   );
   useEffect(() => {
     document.title = 'What changed – tempo';
@@ -37,18 +37,18 @@ export function WhatChanged() {
   return (
     <>
       <QueryBar view={view} action="Compare" onAgain={() => setAgain((n) => n + 1)} />
-      {range ? <Comparison address={view} range={range} /> : <Loading text="Comparing …" />}
+      <Comparison address={view} range={(fits && filled.value) || whole} isFitting={fits && filled.running} />
     </>
   );
 }
 
-function Comparison({ address, range }: { address: View; range: Range }) {
+function Comparison({ address, range, isFitting }: { address: View; range: Range; isFitting: boolean }) {
   const against = againstOf(address);
   const releases = useReleases(range, against === 'version');
   const query = selecting(address.q ?? '');
   const found = useAnswer(
-    async (signal) => (against === 'before' ? incidentsOf(query, range, signal) : undefined),
-    [against === 'before', range],
+    async (signal) => (against === 'before' ? { range, ...(await incidentsOf(query, range, signal)) } : undefined),
+    [against === 'before', query, range],
   );
   const incidents = found.value?.incidents.filter(({ compared }) => compared) ?? [];
   // Until the user chooses, the newest incident is compared; or of versions, those of the newest release.
@@ -59,11 +59,14 @@ function Comparison({ address, range }: { address: View; range: Range }) {
       : opensOnIncident && incidents[0]
         ? { ...address, ...comparing(incidents[0]) }
         : address;
-  const waits = opensOnIncident && (found.running || found.failure === CANCELLED);
-  const sides = waits ? undefined : sidesOf(view, range);
+  const waits =
+    (isFitting && !address.basestart) || (opensOnIncident && (found.running || found.failure === CANCELLED));
+  // When the clock moves the range, the comparison follows once its incidents are known.
+  const compared = (opensOnIncident && found.value?.range) || range;
+  const sides = waits ? undefined : sidesOf(view, compared);
   const { value, failure, running } = useAnswer(
     async (signal) => sides && { sides, changes: await changesOf(sides, signal, true) },
-    [JSON.stringify(sides), range],
+    [JSON.stringify(sides), compared],
   );
   const isComparable = value && value.changes.current.sample.traces > 0 && value.changes.baseline.sample.traces > 0;
   return (
@@ -73,7 +76,7 @@ function Comparison({ address, range }: { address: View; range: Range }) {
         <Problem failure={found.failure} part="Not checked for incidents" />
       )}
 
-      {!value && (running || (waits && found.running)) && <Loading text="Comparing …" />}
+      {!value && (running || (waits && (isFitting || found.running))) && <Loading text="Comparing …" />}
       {failure !== undefined && <Problem failure={failure} />}
       <Warnings texts={value?.changes.warnings} />
       {value && (

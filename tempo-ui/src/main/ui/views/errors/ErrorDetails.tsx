@@ -17,13 +17,15 @@ interface Props {
   id: string;
   /** The group, if the page has it already. */
   known?: ErrorGroup;
+  /** A span with the error, if the page has one but not the group. */
+  example?: Example;
   query: string;
   range: Range;
   view: View;
 }
 
 /** All about one group of errors: message, stack trace, times, examples, and who is hit. */
-export function ErrorDetails({ id, known, query, range, view }: Props) {
+export function ErrorDetails({ id, known, example, query, range, view }: Props) {
   const { value: impact, failure } = useAnswer(
     (signal) => impactOf(id, query, range, signal),
     [id, query, range.start, range.end],
@@ -31,7 +33,7 @@ export function ErrorDetails({ id, known, query, range, view }: Props) {
   const group = known ?? impact?.group;
   return (
     <div class="error-details">
-      {group && <Exception group={group} view={view} />}
+      <Exception group={group} example={example ?? group?.examples[0]} view={view} />
       {failure !== undefined && <Problem failure={failure} />}
       {impact ? (
         <WhoIsHit impact={impact} view={view} />
@@ -59,14 +61,13 @@ async function stackOf(
   return stacks.find(({ of }) => of === undefined) ?? stacks[0];
 }
 
-function Exception({ group, view: { since, start, end } }: { group: ErrorGroup; view: View }) {
-  const [example] = group.examples;
-  const spans = { since, start, end, q: group.query };
+function Exception({ group, example, view }: { group?: ErrorGroup; example?: Example; view: View }) {
   const stack = useAnswer(async (signal) => example && stackOf(example, signal), [example?.traceID, example?.spanID]);
-  const message = [group.exceptionType, example?.message || group.message].filter(Boolean).join(': ');
+  const { message: sent } = group?.examples.find(({ spanID }) => spanID === example?.spanID) ?? {};
+  const message = [group?.exceptionType, sent || group?.message].filter(Boolean).join(': ');
   return (
     <section class="exception">
-      {!(message && stack.value?.text.startsWith(message)) && (
+      {group && !(message && stack.value?.text.startsWith(message)) && (
         <p class="full-message">
           <LongText text={message || 'No message'} />
         </p>
@@ -84,21 +85,28 @@ function Exception({ group, view: { since, start, end } }: { group: ErrorGroup; 
           </p>
         )
       )}
-      <dl>
-        <dt>Seen</dt>
-        <dd>
-          {`from ${time(group.firstUnixMs)} to ${time(group.lastUnixMs)}, in `}
-          <a href={linkTo(spans)}>{about(group.estimated, count(group.requests, 'trace'))}</a>
-        </dd>
-        <dt>Examples</dt>
-        <dd class="examples">
-          {group.examples.map(({ traceID, spanID, startUnixMs }) => (
-            <a href={linkTo({ ...spans, p: 'trace', id: traceID, span: spanID })} title={`Trace ${traceID}`}>
-              {time(startUnixMs).slice(-8)}
-            </a>
-          ))}
-        </dd>
-      </dl>
+      {group && <Occurrences group={group} view={view} />}
     </section>
+  );
+}
+
+function Occurrences({ group, view: { since, start, end } }: { group: ErrorGroup; view: View }) {
+  const spans = { since, start, end, q: group.query };
+  return (
+    <dl>
+      <dt>Seen</dt>
+      <dd>
+        {`from ${time(group.firstUnixMs)} to ${time(group.lastUnixMs)}, in `}
+        <a href={linkTo(spans)}>{about(group.estimated, count(group.requests, 'trace'))}</a>
+      </dd>
+      <dt>Examples</dt>
+      <dd class="examples">
+        {group.examples.map(({ traceID, spanID, startUnixMs }) => (
+          <a href={linkTo({ ...spans, p: 'trace', id: traceID, span: spanID })} title={`Trace ${traceID}`}>
+            {time(startUnixMs).slice(-8)}
+          </a>
+        ))}
+      </dd>
+    </dl>
   );
 }

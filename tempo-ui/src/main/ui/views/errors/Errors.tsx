@@ -62,7 +62,7 @@ function Totals({ errors }: { errors: ErrorGroups }) {
     'with errors of unknown effect': errors.undecidedRequests,
     'had only handled errors': errors.handledRequests,
     'in the background': errors.backgroundTraces,
-    'lack the span of their cause': errors.incompleteRequests,
+    'without the span of their cause': errors.incompleteRequests,
   };
   return (
     <p role="status">
@@ -92,7 +92,7 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
         <h2>
           {group.trend && (
             <span class="rising" title="Compared with the time before">
-              {group.trend}
+              {trendOf(group)}
             </span>
           )}
           <button
@@ -133,6 +133,13 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
       {isOpen && <ErrorDetails id={group.id} known={group} query={query} range={range} view={view} />}
     </li>
   );
+}
+
+/** An error can be more frequent in the range than before, and yet be over. */
+function trendOf({ trend, counts }: ErrorGroup): string {
+  const mean = (some: number[]) => some.reduce((sum, one) => sum + one, 0) / some.length;
+  const hasFallen = mean(counts.slice(-Math.ceil(counts.length / 10))) < mean(counts) / 2;
+  return trend === 'growing' && hasFallen ? 'peaked' : trend;
 }
 
 /** A bar for each step of the range. */

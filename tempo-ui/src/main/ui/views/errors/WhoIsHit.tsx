@@ -10,37 +10,40 @@ import { linkTo, type View } from '../../state/url';
 export function WhoIsHit({ impact, view: { since, start, end } }: { impact: Impact; view: View }) {
   const { group } = impact;
   const alike = impact.fields.filter(({ distinct, values }) => distinct === 1 && values[0]?.othersShare === 1);
+  // An attribute that is passed along has the same values in each service.
+  const keys = impact.fields.map(({ key, values }) => JSON.stringify([key, values.map(({ value }) => value)]));
+  const cards = impact.fields.filter((field, i) => !alike.includes(field) && keys.indexOf(keys[i]!) === i);
   const shareOf = (text: string, requests: number) => ({ text, selected: requests / group.requests });
   return (
     <div class="impact">
       <Warnings texts={impact.warnings} />
       <p class="verdict">{visible(impact.text)}</p>
-      <p class="keys">
-        <i class="selected" /> requests with this error <i class="others" /> others of the same operations
-      </p>
+      {cards.length > 0 && (
+        <p class="keys">
+          <i class="selected" /> requests with this error <i class="others" /> others of the same operations
+        </p>
+      )}
       <div class="differences">
-        {impact.fields
-          .filter((field) => !alike.includes(field))
-          .map(({ key, service, distinct, distinctive, values }) => (
-            <ShareCard
-              title={withoutScope(key)}
-              mark={distinctive ? 'stands out' : undefined}
-              notes={[`${service} · ${count(distinct, 'value')}`]}
-              values={values.map(({ value: text, literal, share, othersShare }) => ({
-                text,
-                selected: share,
-                others: othersShare ?? undefined,
-                link: literal
-                  ? linkTo({
-                      since,
-                      start,
-                      end,
-                      q: `(${group.query}) && ${queryOf([{ field: key, operator: '=', value: literal }])}`,
-                    })
-                  : undefined,
-              }))}
-            />
-          ))}
+        {cards.map(({ key, service, distinct, distinctive, values }) => (
+          <ShareCard
+            title={withoutScope(key)}
+            mark={distinctive ? 'stands out' : undefined}
+            notes={[`${service} · ${count(distinct, 'value')}`]}
+            values={values.map(({ value: text, literal, share, othersShare }) => ({
+              text,
+              selected: share,
+              others: othersShare ?? undefined,
+              link: literal
+                ? linkTo({
+                    since,
+                    start,
+                    end,
+                    q: `(${group.query}) && ${queryOf([{ field: key, operator: '=', value: literal }])}`,
+                  })
+                : undefined,
+            }))}
+          />
+        ))}
         {group.roots.length > 1 && (
           <ShareCard
             title="Requests"

@@ -12,7 +12,7 @@ import { useReleases } from '../../parts/ReleaseMarks';
 import { RequestTotals } from '../../parts/RequestTotals';
 import { FAILED, FULL_SERVICE, narrowed, testsSingleSpans } from '../../query/conditions';
 import { QueryBar } from '../../query/QueryBar';
-import { alsoWith, fittedSeries, leavesSpansOpen, REQUESTS, selecting } from '../../query/spanFilters';
+import { alsoWith, fittedSeries, leavesSpansOpen, partOf, REQUESTS, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkTo, useView, type View } from '../../state/url';
@@ -52,21 +52,28 @@ function Measures({ view, range }: { view: View; range: Range }) {
       const ask = (part: Range) => seriesOf(`${spans} | rate() with (exemplars=false, ${joins})`, part, signal);
       // A range that the user has chosen stays as it is.
       const rate = await fittedSeries(range, ask, view.start ? Infinity : undefined);
-      return { ...rate, spans, all: spansIn(rate.series[0] ?? {}, rate.range) };
+      return { ...rate, part: partOf(range, rate.range), all: spansIn(rate.series[0] ?? {}, rate.range) };
     },
     [spans, range, view.tenant],
   );
+  // All else is asked for at once, and again if the spans fill only a small part of the range.
+  const shown = value?.part ?? range;
   const totals = useAnswer((signal) => requestsOf(selecting(query), range, signal), [query, range]);
-  const { value: releases } = useReleases(value?.range);
+  const { value: releases } = useReleases(shown);
   const by = view.by ?? (query.includes(SERVICE) || query.includes(FULL_SERVICE) ? 'name' : SERVICE);
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
   const grouped = useAnswer(
-    async (signal) => value && { by, range: value.range, groups: await groupsOf(value.spans, by, value.range, signal) },
-    [value, by],
+    async (signal) => ({ by, range: shown, groups: await groupsOf(spans, by, shown, signal) }),
+    [spans, by, shown],
   );
   const groups = useMemo(
     () => [...(grouped.value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a)),
     [grouped.value, order],
+  );
+  const errors = useSeries(view.by ? undefined : `${narrowed(spans, FAILED)} | rate() with (${joins})`, shown);
+  const durations = useSeries(
+    view.by ? undefined : `${spans} | quantile_over_time(duration, .5, .95, .99) with (${joins})`,
+    shown,
   );
   const noun = of === 'requests' ? 'Served' : 'Spans';
   const title = of === 'requests' ? 'Served by all services' : 'Spans';
@@ -125,8 +132,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
               />
               <Measure
                 title="Errors"
-                query={`${narrowed(value.spans, FAILED)} | rate() with (${joins})`}
-                range={value.range}
+                answer={errors}
                 releases={releases}
                 bad
                 totalsOf={([series = {}], part) => {
@@ -138,8 +144,7 @@ function Measures({ view, range }: { view: View; range: Range }) {
               />
               <Measure
                 title="Duration"
-                query={`${value.spans} | quantile_over_time(duration, .5, .95, .99) with (${joins})`}
-                range={value.range}
+                answer={durations}
                 releases={releases}
                 totalsOf={(series) =>
                   Object.fromEntries(
@@ -182,23 +187,26 @@ function Measures({ view, range }: { view: View; range: Range }) {
   );
 }
 
+function useSeries(query: string | undefined, range: Range) {
+  return useAnswer(
+    async (signal) =>
+      query ? { range, unit: unitOf(query), series: (await seriesOf(query, range, signal)).series ?? [] } : undefined,
+    [query, range],
+  );
+}
+
 interface MeasureProps {
   title: string;
-  query: string;
-  range: Range;
+  answer: ReturnType<typeof useSeries>;
   releases: Release[] | undefined;
   bad?: boolean;
   totalsOf(series: Series[], range: Range): Record<string, string>;
 }
 
 /** A chart that loads and fails on its own. */
-function Measure({ query, range, totalsOf, ...chart }: MeasureProps) {
-  const { value, failure } = useAnswer(
-    async (signal) => ({ range, series: (await seriesOf(query, range, signal)).series ?? [] }),
-    [query, range],
-  );
+function Measure({ answer: { value, failure }, totalsOf, ...chart }: MeasureProps) {
   return value ? (
-    <Chart {...chart} {...value} unit={unitOf(query)} totals={totalsOf(value.series, value.range)} />
+    <Chart {...chart} {...value} totals={totalsOf(value.series, value.range)} />
   ) : (
     <div class="chart">
       {failure === undefined ? (

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError, askJson } from '../../api/client';
-import type { FoundTrace, SearchAnswer } from '../../api/search';
+import { NO_ROOT, type FoundTrace, type SearchAnswer } from '../../api/search';
 import { count } from '../../parts/format';
 import { QueryBar } from '../../query/QueryBar';
 import { pause } from '../../state/clock';
@@ -127,10 +127,14 @@ function merged(old: Arrived, traces: FoundTrace[], first: boolean, paused: bool
   const renewed = (trace: FoundTrace) => latest.get(trace.traceID) ?? trace;
   const failed = fresh.filter(hasFailed).length;
   const [shown, waiting] = [old.shown.map(renewed), old.waiting.map(renewed)];
+  const tooMany = traces.length >= AT_ONCE;
+  // In such a rush, a trace would be pushed out of the list before its root arrives.
+  const whole = fresh.filter(({ rootServiceName }) => rootServiceName !== NO_ROOT);
+  const added = tooMany && whole.length > 0 ? whole : fresh;
   return {
-    shown: paused ? shown : [...fresh, ...shown].slice(0, KEPT),
-    waiting: paused ? [...fresh, ...waiting] : waiting,
+    shown: paused ? shown : [...added, ...shown].slice(0, KEPT),
+    waiting: paused ? [...added, ...waiting] : waiting,
     beats: first ? old.beats : [...old.beats, { arrived: fresh.length, failed }].slice(-BEATS),
-    tooMany: traces.length >= AT_ONCE,
+    tooMany,
   };
 }

@@ -3,10 +3,11 @@ import { useState } from 'preact/hooks';
 import type { Incident, Incidents } from '../../api/incidents';
 import { visible } from '../../api/values';
 import { simpleName } from '../../parts/Failure';
-import { about, count } from '../../parts/format';
+import { about, amount, count, shortened } from '../../parts/format';
 import { comparing, INCIDENT_KINDS, periodOf } from '../../parts/incidents';
 import { later } from '../../parts/later';
 import { Problem, Warnings } from '../../parts/Parts';
+import { withoutScope } from '../../parts/ShareCard';
 import type { Answer } from '../../state/answer';
 import { change, linkTo, type View } from '../../state/url';
 
@@ -20,7 +21,7 @@ function changesLink(incident: Incident, { since, start, end }: View): string {
 
 /** The incidents of a range. One with an error opens its group on the same page; the others lead to *Changes*. */
 export function IncidentList({
-  answer: { value, failure },
+  answer: { value, failure, running },
   view,
 }: {
   answer: Answer<Incidents | undefined>;
@@ -28,8 +29,13 @@ export function IncidentList({
 }) {
   const [all, setAll] = useState(false);
   const { incidents = [], warnings = [] } = value ?? {};
-  return incidents.length + warnings.length === 0 && failure === undefined ? null : (
-    <aside class="incidents wrong-now" aria-label="Incidents">
+  return (
+    <>
+      {incidents.length === 0 && failure === undefined && (
+        <p class={running ? 'hint older' : 'hint'}>
+          {running ? 'Looking for incidents …' : 'No incidents in this time'}
+        </p>
+      )}
       {incidents.slice(0, all ? undefined : AT_FIRST).map((incident) => {
         const { cause, ongoing } = incident;
         const isOpen = cause !== null && view.group === cause.group;
@@ -58,22 +64,28 @@ export function IncidentList({
       )}
       <Warnings texts={warnings} />
       {failure !== undefined && <Problem failure={failure} part="Not checked for incidents" />}
-    </aside>
+    </>
   );
 }
 
 function Lines({ incident }: { incident: Incident }) {
-  const { kind, text, cause, requests, estimated, release } = incident;
+  const { kind, operation, shared, cause, requests, estimated, release } = incident;
   const facts = [
     periodOf(incident),
     about(estimated, count(requests, 'request')),
     release && `release ${release.version}`,
   ];
+  // A long statement or message would push the figures out of sight.
+  const text = incident.text.replace(operation, () => operation.replace(/^(.{40}).{4,}/u, '$1…'));
+  const [field] = shared.filter(({ values }) => values[0]?.value !== release?.version);
+  const common =
+    field && `${withoutScope(field.key)} ${field.values[0]!.value} in ${amount(field.values[0]!.share, 'share')}`;
   const error = cause && (cause.message || simpleName(cause.exceptionType));
   return (
     <>
       <b>{INCIDENT_KINDS[kind]}</b> <small>{visible(facts.filter(Boolean).join(' · '))}</small>
-      <span>{visible(error && !text.includes(error) ? `${error} · ${text}` : text)}</span>
+      <span>{visible(error && !text.includes(error) ? `${shortened(error, 60)} · ${text}` : text)}</span>
+      {common && <small>{visible(shortened(common, 70))}</small>}
     </>
   );
 }
@@ -86,7 +98,14 @@ export function OpenIncident({ incident, view }: { incident: Incident; view: Vie
   const during = { start: String(range.start), end: String(range.end) };
   return (
     <section class="open-incident" aria-label="The error of the incident">
-      <ErrorDetails key={view.group} id={incident.cause!.group} query="" range={range} view={during} />
+      <ErrorDetails
+        key={view.group}
+        id={incident.cause!.group}
+        example={incident.example ?? undefined}
+        query=""
+        range={range}
+        view={during}
+      />
       <p class="hint">
         {incident.consequences.map((text) => `${visible(text)} · `)}
         <a href={changesLink(incident, view)}>What changed</a>

@@ -1,10 +1,13 @@
 import { useMemo } from 'preact/hooks';
-import { incidentsOf } from '../../api/incidents';
-import type { FoundTrace } from '../../api/search';
 
+import { incidentsOf, type Incidents } from '../../api/incidents';
+import type { Release } from '../../api/releases';
+import { requestsOf, type Requests } from '../../api/requests';
+import type { FoundTrace } from '../../api/search';
 import { later } from '../../parts/later';
-import { Problem, Warnings } from '../../parts/Parts';
+import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
+import { selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer, type Answer } from '../../state/answer';
 import { byClock } from '../../state/clock';
@@ -17,8 +20,41 @@ import { Scatter } from './Scatter';
 const IncidentList = later(() => import('./IncidentList').then((view) => view.IncidentList));
 const OpenIncident = later(() => import('./IncidentList').then((view) => view.OpenIncident));
 
+export interface Counts {
+  density: Answer<Density | undefined>;
+  /** The totals of the requests, unless the chart has them. */
+  totals: Answer<Requests | undefined>;
+  releases: Release[] | undefined;
+  found: Answer<Incidents | undefined>;
+}
+
+/**
+ * Asks at once for all that is above the list. If the traces fill only a small part of the range, releases and
+ * incidents are asked for again in that part, for finer steps.
+ *
+ * @param more whether more traces may match than are listed
+ */
+export function useCounts(view: View, range: Range, more: boolean): Counts {
+  const density = useDensity(view, range, more);
+  const query = view.q ?? '';
+  const needsTotals = more && nounOf(view) !== 'request' && !measures(query);
+  const totals = useAnswer(
+    async (signal) => (needsTotals ? requestsOf(selecting(query), range, signal) : undefined),
+    [query, needsTotals, range, view.tenant],
+  );
+  const part = density.value?.part;
+  const { value: releases } = useReleases(more && !measures(query) ? (part ?? range) : undefined);
+  const searched = { start: part?.start ?? range.start, end: range.end };
+  const found = useAnswer(
+    async (signal) => (view.q ? undefined : incidentsOf('', searched, signal)),
+    [!view.q, searched.start, searched.end, view.tenant],
+    { inBackground: true },
+  );
+  return { density, totals, releases, found };
+}
+
 /** Counts all matches of a search that lists only some, once for its chart and its summary. */
-export function useDensity(view: View, range: Range, more: boolean): Answer<Density | undefined> {
+function useDensity(view: View, range: Range, more: boolean): Answer<Density | undefined> {
   const noun = nounOf(view);
   const wanted = more && !measures(view.q ?? '');
   const request = useMemo(() => ({}), [wanted, view.q, noun, range, view.tenant]);
@@ -44,30 +80,12 @@ export function Overview({
   traces,
   more,
   density: { value: density, running, failure },
-  isListed,
-  range,
+  releases,
+  found,
   view,
-}: {
-  traces: FoundTrace[];
-  more: boolean;
-  density: Answer<Density | undefined>;
-  /** Whether the search has ended. */
-  isListed: boolean;
-  range: Range;
-  view: View;
-}) {
+}: Counts & { traces: FoundTrace[]; more: boolean; view: View }) {
   const noun = nounOf(view);
   const shown = !measures(view.q ?? '');
-  const charted = density && { start: density.times[0]! / 1000, end: density.times.at(-1)! / 1000 };
-  const { value: releases } = useReleases(charted);
-  // The incidents wait for the list and the chart, and begin where the chart does.
-  const isAsked = !view.q && isListed && !running;
-  const searched = { start: charted?.start ?? range.start, end: range.end };
-  const found = useAnswer(
-    async (signal) => (isAsked ? incidentsOf('', searched, signal) : undefined),
-    [isAsked, searched.start, searched.end, view.tenant],
-    { inBackground: true },
-  );
   const incidents = found.value?.incidents ?? [];
   const open = incidents.find(({ cause }) => cause && cause.group === view.group);
   if (!shown) {
@@ -82,9 +100,11 @@ export function Overview({
         ) : density ? (
           <Heatmap density={density} releases={releases} incidents={incidents} view={view} />
         ) : (
-          <div class="durations" />
+          <div class="durations">
+            <Loading text="Counting …" />
+          </div>
         )}
-        <p class="chart-key">
+        <p class="chart-key" style={isCounted && !density ? { visibility: 'hidden' } : undefined}>
           <span class={isCounted ? 'all' : ''}>
             {!isCounted ? (
               'A dot is a trace, by start and duration'
@@ -109,7 +129,11 @@ export function Overview({
           <Problem failure={failure} part={`The chart has ${density ? 'less detail' : 'only the listed traces'}`} />
         )}
       </div>
-      {isAsked && <IncidentList answer={found} view={view} />}
+      {!view.q && (
+        <aside class={incidents.length > 0 ? 'incidents wrong-now' : 'incidents'} aria-label="Incidents">
+          <IncidentList answer={found} view={view} />
+        </aside>
+      )}
       {open && <OpenIncident incident={open} view={view} />}
     </div>
   );

@@ -77,6 +77,7 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
   const folds =
     !unfolded && requests.length > 0 && (filterOf(query)?.every(({ field }) => field.startsWith('resource.')) ?? false);
   const shown = folds ? requests : traces;
+  const serviceOf = serviceNamer(shown);
   return (
     <div
       class={`results${onChoose ? '' : ' fixed'}${traces.every((trace) => isToday(startMillis(trace))) ? '' : ' dated'}`}
@@ -107,7 +108,7 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
                 />
               </label>
             )}
-            <Row trace={trace} longest={longest} view={view} />
+            <Row trace={trace} service={serviceOf(trace)} longest={longest} view={view} />
             {trace.cause && (
               <a class="cause" href={traceLink(trace, view, trace.cause.spanID)}>
                 <Failure origin={trace.cause} label={outcomeLabel(trace)} />
@@ -131,6 +132,19 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
   );
 }
 
+/** Names the first service of each trace; with its namespace, if another one in the list shares its name. */
+function serviceNamer(traces: FoundTrace[]): (trace: FoundTrace) => string {
+  const fullNames = new Map<string, Set<string | undefined>>();
+  for (const trace of traces) {
+    const { service } = requestOf(trace);
+    fullNames.set(service, (fullNames.get(service) ?? new Set<string | undefined>()).add(trace.request?.fullService));
+  }
+  return (trace) => {
+    const { service } = requestOf(trace);
+    return (fullNames.get(service)!.size > 1 && trace.request?.fullService) || service;
+  };
+}
+
 /** The arrow keys go from one result to the next. */
 function moveFocus(event: JSX.TargetedKeyboardEvent<HTMLElement>): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -142,7 +156,7 @@ function moveFocus(event: JSX.TargetedKeyboardEvent<HTMLElement>): void {
   }
 }
 
-function Row({ trace, longest, view }: { trace: FoundTrace; longest: number; view: View }) {
+function Row({ trace, service, longest, view }: { trace: FoundTrace; service: string; longest: number; view: View }) {
   const stats = Object.entries(trace.serviceStats ?? {}).sort(
     ([, a], [, b]) => (b.spanCount ?? 0) - (a.spanCount ?? 0),
   );
@@ -154,7 +168,7 @@ function Row({ trace, longest, view }: { trace: FoundTrace; longest: number; vie
     <a href={traceLink(trace, view)}>
       <time>{time(startMillis(trace), true)}</time>
       <span class="what">
-        <Service name={first || 'unnamed'} /> <b>{visible(name)}</b>
+        <Service name={service || 'unnamed'} /> <b>{visible(name)}</b>
         {hasFailed(trace) ? (
           <span class="badge">{trace.rootStatusCode ? `failed · ${trace.rootStatusCode}` : 'failed'}</span>
         ) : (

@@ -12,7 +12,7 @@ import { AddColumn } from './Columns';
 import { leaveResults, takeResults } from './lastResults';
 import { LiveSwitch } from './LiveSwitch';
 import { MANY_NEW, useNewTraces } from './newTraces';
-import { Overview, useDensity } from './Overview';
+import { Overview, useCounts } from './Overview';
 import { Results, newestFirst } from './Results';
 import { Summary } from './Summary';
 import { useSearch } from './useSearch';
@@ -29,13 +29,16 @@ export function Search() {
   const [runs, setRuns] = useState(0);
   const [chosen, setChosen] = useState<string[]>([]);
   const [restored] = useState(takeResults);
-  const { state, showMore } = useSearch(view, limit, runs, restored?.state);
+  const { state, asked, showMore } = useSearch(view, limit, runs, restored?.state);
   const { answer, range, settled, running, cancelled, failure } = state;
   const answered = { ...view, q: state.query };
+  // The chart does not wait for the list, unless a query may find so few traces that there is nothing to count.
+  const isAhead = running && (!query || state.crowded === asked);
+  const [charted, chartedRange] = isAhead ? [view, asked] : [answered, range];
   // The charts and totals follow the clock. The list stays as it is, and offers the new traces.
   const ticks = useTicks();
-  const ticksOfSearch = useMemo(() => ticks, [range]);
-  const present = useMemo(() => (ticks === ticksOfSearch ? range : rangeOf(view)), [range, ticks]);
+  const ticksOfSearch = useMemo(() => ticks, [chartedRange]);
+  const present = useMemo(() => (ticks === ticksOfSearch ? chartedRange : rangeOf(view)), [chartedRange, ticks]);
   const fresh = useNewTraces(state, view);
   const again = () => setRuns((n) => n + 1);
   const showFresh = () => {
@@ -71,7 +74,7 @@ export function Search() {
     settled !== undefined ||
     answer.nextPage !== undefined ||
     ((running || Boolean(cancelled)) && traces.length >= limit);
-  const density = useDensity(answered, present, more && traces.length > 0);
+  const counts = useCounts(charted, present, isAhead || (more && traces.length > 0));
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
   const nothing = traces.length === 0 && !running && !cancelled && failure === undefined && !calculates(query);
   const status = cancelled && <span>The search was cancelled before it had looked everywhere.</span>;
@@ -87,16 +90,9 @@ export function Search() {
       {traces.length === 0 && cancelled && <div class="summary">{status}</div>}
       {traces.length > 0 && (
         <>
-          <Overview
-            isListed={!running || answer.nextPage !== undefined}
-            traces={traces}
-            more={more}
-            density={density}
-            range={present}
-            view={answered}
-          />
+          <Overview traces={traces} more={more} {...counts} view={answered} />
           <div class="summary">
-            <Summary traces={traces} more={more} density={density} range={present} view={answered} />
+            <Summary traces={traces} more={more} counts={counts} view={answered} />
             {status}
             {fresh > 0 && (
               <button type="button" class="fresh" onClick={showFresh}>

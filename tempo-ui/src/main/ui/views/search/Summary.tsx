@@ -1,36 +1,26 @@
-import { requestsOf, type Requests } from '../../api/requests';
 import type { FoundTrace } from '../../api/search';
 import { about, count } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { RequestTotals } from '../../parts/RequestTotals';
-import { selecting } from '../../query/spanFilters';
-import { measures } from '../../query/stages';
-import { useAnswer, type Answer } from '../../state/answer';
-import type { Range } from '../../state/range';
 import type { View } from '../../state/url';
-import { nounOf, type Density } from './density';
+import { nounOf } from './density';
+import type { Counts } from './Overview';
 import { hasFailed } from './Results';
 
 interface Props {
   traces: FoundTrace[];
   more: boolean;
-  density: Answer<Density | undefined>;
-  range: Range;
+  counts: Counts;
   view: View;
 }
 
 /** How many of the matching requests failed, how many spans match, and how many traces are listed. */
-export function Summary({ traces, more, density, range, view }: Props) {
-  const [query, noun] = [view.q ?? '', nounOf(view)];
-  const needsCount = more && noun !== 'request' && !measures(query);
-  const own = useAnswer<Requests | undefined>(
-    async (signal) => (needsCount ? requestsOf(selecting(query), range, signal) : undefined),
-    [query, needsCount, range, view.tenant],
-  );
+export function Summary({ traces, more, counts: { density, totals: own }, view }: Props) {
+  const noun = nounOf(view);
   const listed = traces.filter(({ request }) => !request?.background);
   const totals = !more
     ? { requests: listed.length, failedRequests: listed.filter(hasFailed).length, estimated: [] }
-    : needsCount
+    : noun !== 'request'
       ? own.running
         ? undefined
         : own.value

@@ -4,7 +4,7 @@ import { measurable } from '../../api/server';
 import { isWeighted, seriesOf } from '../../api/traffic';
 import { FAILED, narrowed, ROOT, TOP, TRACE_FAILED, wantsTraces } from '../../query/conditions';
 import type { Axis } from '../../query/selection';
-import { alsoWith, fittedAnswer, fittedSeries, selecting } from '../../query/spanFilters';
+import { alsoWith, fittedAnswer, fittedSeries, partOf, selecting } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 import type { View } from '../../state/url';
 
@@ -26,6 +26,8 @@ export interface Density extends Grid {
   /** Also those without a duration, which are in no cell. */
   total: number;
   isEstimate: boolean;
+  /** What was counted, if that is not all of the range. */
+  part?: Range;
   /** What the cells are from, if they count requests. */
   requests?: Requests;
 }
@@ -56,12 +58,13 @@ export async function densityOf(
   show?: (interim: Density) => void,
 ): Promise<Density> {
   if (noun !== 'request') {
-    return histogramOf(selecting(query), noun, (await measurable(asked)).range, signal, show);
+    return histogramOf(selecting(query), noun, asked, signal, show);
   }
   const ask = (part: Range) => requestsOf(selecting(query), part, signal);
   const { range, answer: requests } = await fittedAnswer(asked, ask, filledBy, 0);
   return {
     ...gridOf(requests, range),
+    part: partOf(asked, range),
     noun,
     axis: { field: 'duration', span: requests.lacksRoots ? TOP : ROOT },
     total: requests.requests,
@@ -127,7 +130,7 @@ async function histogramOf(
       part,
       signal,
     );
-  const { range, series } = await fittedSeries(asked, (part) => histogram(all, part), 0);
+  const { range, series } = await fittedSeries((await measurable(asked)).range, (part) => histogram(all, part), 0);
   const cellsIn = (found: Series[] = []) =>
     cellsOf(
       found,
@@ -137,7 +140,14 @@ async function histogramOf(
     );
   const total = series.flatMap(({ samples = [] }) => samples).reduce((sum, { value = 0 }) => sum + Number(value), 0);
   const isEstimate = await isWeighted(signal);
-  const whole = { ...cellsIn(series), noun, axis: { field: measure }, total: Math.round(total), isEstimate };
+  const whole = {
+    ...cellsIn(series),
+    part: partOf(asked, range),
+    noun,
+    axis: { field: measure },
+    total: Math.round(total),
+    isEstimate,
+  };
   show?.(whole);
   const spans = whole.cells.reduce((sum, cell) => sum + cell.spans, 0);
   if (

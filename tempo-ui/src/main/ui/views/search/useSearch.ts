@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 
 import { search, tracesOf, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
 import { calculates, stagesOf, written } from '../../query/stages';
@@ -29,6 +29,8 @@ export interface SearchState {
   /** The part of the range that is listed, if its newest traces are left out. */
   settled?: Range;
   running: boolean;
+  /** The range of the last search that had a full page of traces still arriving, and so listed none at once. */
+  crowded?: Range;
   /** Whether the user stopped the search, so that the results may be incomplete. */
   cancelled?: boolean;
   failure?: unknown;
@@ -57,13 +59,14 @@ export function withKnown(query: string, longest = false): string {
  * Runs the view's query, and again whenever one of the parts changes.
  *
  * @param restored is shown in place of the first run
+ * @returns with the state, the range of the newest run, which may have no results yet
  */
 export function useSearch(
   view: View,
   limit: number,
   run: number,
   restored?: SearchState,
-): { state: SearchState; showMore: () => void } {
+): { state: SearchState; asked: Range; showMore: () => void } {
   const [state, setState] = useState<SearchState>(
     restored ?? { answer: {}, query: view.q, range: rangeOf(view), running: true },
   );
@@ -71,12 +74,16 @@ export function useSearch(
   const begin = () => (work.current = new Work(() => setState((old) => ({ ...old, running: false, cancelled: true }))));
   const skip = useRef(restored !== undefined);
   const retries = useRetries(state.cancelled || state.failure);
+  const asked = useMemo(
+    () => (skip.current ? state.range : rangeOf(view)),
+    [view.q, view.since, view.start, view.end, view.order, view.arriving, view.tenant, limit, run, retries],
+  );
   useEffect(() => {
     if (skip.current) {
       skip.current = false;
       return () => work.current?.abort();
     }
-    const [query, range] = [view.q, rangeOf(view)];
+    const [query, range] = [view.q, asked];
     if (calculates(view.q ?? '')) {
       setState({ answer: {}, query, range, running: false });
       return undefined;
@@ -91,6 +98,8 @@ export function useSearch(
           last = answer;
           if (!isCrowded(answer, view)) {
             setState({ answer, query, range, running: true });
+          } else if (answer.traces!.length >= limit) {
+            setState((old) => ({ ...old, crowded: range }));
           }
         }
         const earlier =
@@ -122,7 +131,7 @@ export function useSearch(
       own.abort();
       work.current?.abort();
     };
-  }, [view.q, view.since, view.start, view.end, view.order, view.arriving, view.tenant, limit, run, retries]);
+  }, [asked]);
   const showMore = async () => {
     work.current?.end();
     const own = begin();
@@ -160,7 +169,7 @@ export function useSearch(
       }
     }
   };
-  return { state, showMore: () => void showMore() };
+  return { state, asked, showMore: () => void showMore() };
 }
 
 function isCrowded({ traces = [] }: SearchAnswer, { order, arriving }: View): boolean {

@@ -102,7 +102,8 @@ export function SpanTree(props: Props) {
     if (current * ROW < from || (current + 1) * ROW > from + room) {
       scroller.current!.scrollTop = (current * ROW - room / 3) / scale;
     }
-  }, [current, scale]);
+    // The room is measured after the first render, and shrinks when the cause appears above.
+  }, [current, scale, selected >= 0 && room]);
 
   const go = (at: number) => {
     const row = rows.place[Math.max(0, Math.min(rows.place.length - 1, at))]!;

@@ -67,9 +67,10 @@ final class Browser implements AutoCloseable {
     /** Counts the requests of a page; runs before its own scripts. */
     private static final String COUNT_REQUESTS =
             """
-            window.requests = { started: 0, ended: 0 };
+            window.requests = { started: 0, ended: 0, addresses: [] };
             window.fetch = (fetch => (...request) => {
               requests.started++;
+              requests.addresses.push(String(request[0]));
               return fetch(...request).finally(() => requests.ended++);
             })(window.fetch);
             """;
@@ -224,6 +225,16 @@ final class Browser implements AutoCloseable {
         awaitIdle();
         String script = "return performance.getEntriesByType('resource').map(({ name }) => name)";
         return ((List<?>) driver.executeScript(script)).stream().map(String::valueOf).toList();
+    }
+
+    /**
+     * Waits until the page has sent a request whose address has a text; it need not be answered.
+     */
+    void awaitRequest(String text) {
+        String script = "return requests.addresses.some(one => one.includes(arguments[0]))";
+        new WebDriverWait(driver, HANGS, Duration.ofMillis(50))
+                .withMessage(() -> "no request for " + text)
+                .until(d -> (Boolean) driver.executeScript(script, text));
     }
 
     void awaitIdle() {

@@ -91,6 +91,17 @@ class LongQueriesTest {
         browser.see(".charts", "in all");
     }
 
+    @Test
+    void noPageWaitsForAnAnswerThatItDoesNotNeed(Browser browser) {
+        open(browser, "search", "");
+        browser.awaitRequest("api/requests");
+        browser.awaitRequest("api/incidents");
+        open(browser, "changes", SCANNED);
+        browser.awaitRequest("api/incidents");
+        open(browser, "explore", SCANNED);
+        browser.awaitRequest("quantile_over_time");
+    }
+
     private void cancel(Browser browser, String page, String query) {
         open(browser, page, query);
         browser.see(".working button", "Cancel");

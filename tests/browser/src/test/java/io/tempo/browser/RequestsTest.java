@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -195,6 +196,43 @@ class RequestsTest {
         assertThat(browser.rows(".groups tbody tr"))
                 .extracting(row -> row.get(0) + ": " + row.get(1))
                 .containsExactly("200: 2", "\"200\": 1");
+    }
+
+    @Test
+    void servicesThatShareANameAreListedWithTheirNamespaces(Browser browser) throws Exception {
+        for (String service : List.of("shop/api", "billing/api", "shop/cart")) {
+            span(service.split("/")[1], "serve");
+            spans.getResourceSpansBuilderList()
+                    .getLast()
+                    .getResourceBuilder()
+                    .addAttributes(Traces.attribute("service.namespace", service.split("/")[0]));
+        }
+        open(browser, "search");
+        browser.see(".incidents", "No incidents");
+        assertThat(browser.see(".found", "billing/api").getText())
+                .contains("shop/api")
+                .doesNotContain("shop/cart");
+    }
+
+    @Test
+    void aLinkToASpanScrollsToIt(Browser browser) throws Exception {
+        Span.Builder root = span("till", "pay");
+        for (char step = 'a'; step < 'x'; step++) {
+            below(root, "till", "step " + step);
+        }
+        fail(root, "");
+        fail(below(root, "till", "print"), "no paper")
+                .setStartTimeUnixNano(root.getStartTimeUnixNano() + 1000);
+        open(browser, "errors");
+        browser.click(".error-groups h2 button", "no paper");
+        browser.click(".examples a", "");
+        browser.see("main > .cause", "no paper");
+        browser.awaitIdle();
+        double[] hidden =
+                browser.measure(
+                        "arguments[0]([[...document.querySelectorAll('.row.failed')].pop().getBoundingClientRect().bottom"
+                            + " - innerHeight])");
+        assertThat(hidden[0]).isNotPositive();
     }
 
     @Test

@@ -168,6 +168,9 @@ public final class DetailsReader {
             request.setRootService(unless(Services.nameIn(texts.service(top)), service(top)))
                     .setRootOperation(unless(texts.name(top), texts.operation(top)));
         }
+        if (hint == DetailsHint.CAUSE && Services.hasNamespace(texts.service(top))) {
+            request.setFullService(texts.service(top));
+        }
         if (hint == DetailsHint.CAUSE && Operations.isOnlyMethod(texts.operation(top))) {
             request.setPath(SpanError.cut(texts.path(top)));
         }
