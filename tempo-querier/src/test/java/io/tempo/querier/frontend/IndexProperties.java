@@ -27,6 +27,11 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.remote.Wire;
+import io.tempo.core.index.search.Conditions;
+import io.tempo.core.traceql.Pipeline;
+import java.util.concurrent.atomic.AtomicBoolean;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.Scope;
@@ -104,6 +109,65 @@ final class IndexProperties {
             }
         }
         Statistics.coverage(divided -> divided.check(true).percentage(p -> p > 20));
+    }
+
+    /** The scans of a long list read all their matches; those of a short one may only rank them. */
+    @Property(tries = 8, shrinking = ShrinkingMode.OFF)
+    void aShortListIsTheBeginningOfALongOne(@ForAll long seed) throws Exception {
+        Random random = new Random(seed);
+        RandomBlocks data = new RandomBlocks(random);
+        IndexKit kit = new IndexKit();
+        for (int block = 0; block < 3; block++) {
+            kit.write(data.spans(false), TestBlocks.withRowGroupBytes(kit.spec(BlockVersion.VPARQUET5), block == 0 ? 100_000 : 2000));
+        }
+        kit.write(data.spans(true), TestBlocks.withRowGroupBytes(kit.spec(BlockVersion.VPARQUET5), 50_000));
+        writeIndexes(kit, random);
+        kit.resultCacheBytes = random.nextInt(2) << 24;
+        AtomicBoolean deferred = new AtomicBoolean();
+        kit.wire =
+                querier ->
+                        (job, control) -> {
+                            JobResult result = Wire.to(querier).run(job, control);
+                            if (result.answer() instanceof Answer.Traces found
+                                    && found.traces().stream().anyMatch(trace -> trace.spanSets().isEmpty())) {
+                                deferred.set(true);
+                            }
+                            return result;
+                        };
+
+        try (IndexKit.Server server = kit.server()) {
+            for (int i = 0; i < 20; i++) {
+                String query =
+                        switch (i % 4) {
+                            case 0 -> "{ } | select(span.x) with (details=true)";
+                            case 1 -> "{ name = \"name0\" } > { } | by(kind)";
+                            default -> data.search();
+                        };
+                long[] window = data.window();
+                if (!Conditions.canFail((Pipeline) TraceQl.parse(query).body())) {
+                    int limit = 1 + random.nextInt(12);
+                    deferred.set(false);
+                    List<ByteString> all = list(server, query, window, 100_000);
+                    assertThat(deferred).isFalse();
+                    assertThat(list(server, query, window, limit))
+                            .as("%s limit %d", query, limit)
+                            .isEqualTo(all.subList(0, Math.min(limit, all.size())));
+                    Statistics.collect(deferred.get());
+                }
+            }
+        }
+        Statistics.coverage(cases -> cases.check(true).percentage(p -> p > 10));
+    }
+
+    private static List<ByteString> list(IndexKit.Server server, String query, long[] window, int limit)
+            throws InterruptedException {
+        SearchTask task =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery(query),
+                        new SearchTask.Limits(window[0], window[1], limit, 2, 1L << 30));
+        return server.frontend.search(FrontendKit.query(), task, unwanted()).traces().stream()
+                .map(trace -> trace.toProto(true).toByteString())
+                .toList();
     }
 
     /** Only row groups far larger than these get stripes from an index, so jobs name them here. */

@@ -5,6 +5,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Metrics of the requests to a bucket, under Tempo's names. Thread-safe. */
 public final class RequestMetrics {
@@ -19,6 +21,9 @@ public final class RequestMetrics {
     };
 
     private final MeterRegistry registry;
+    private final Map<Outcome, Timer> timers = new ConcurrentHashMap<>();
+
+    private record Outcome(String method, int status) {}
 
     public RequestMetrics(MeterRegistry registry) {
         this.registry = registry;
@@ -35,11 +40,15 @@ public final class RequestMetrics {
      * @param beganNanos {@link System#nanoTime} when it was sent
      */
     public void answered(String method, int status, long beganNanos) {
-        Timer.builder("tempodb_backend_request_duration_seconds")
-                .tag("operation", method)
-                .tag("status_code", Integer.toString(status))
-                .serviceLevelObjectives(BUCKETS)
-                .register(registry)
+        timers.computeIfAbsent(new Outcome(method, status), this::timer)
                 .record(Duration.ofNanos(System.nanoTime() - beganNanos));
+    }
+
+    private Timer timer(Outcome outcome) {
+        return Timer.builder("tempodb_backend_request_duration_seconds")
+                .tag("operation", outcome.method)
+                .tag("status_code", Integer.toString(outcome.status))
+                .serviceLevelObjectives(BUCKETS)
+                .register(registry);
     }
 }
