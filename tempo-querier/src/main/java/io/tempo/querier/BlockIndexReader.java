@@ -1,6 +1,8 @@
 package io.tempo.querier;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.excerpt.Excerpt;
@@ -12,11 +14,15 @@ import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.tasks.Warnings;
+import io.tempo.core.traceql.metrics.FlatComparison;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -36,7 +42,7 @@ final class BlockIndexReader {
 
     private final IndexStore indexes;
     private final BlockMeta block;
-    private final boolean isLocal;
+    private final Optional<BlockPart> local;
     private boolean isOpened;
     private Optional<IndexFile> file = Optional.empty();
 
@@ -45,18 +51,18 @@ final class BlockIndexReader {
         Optional<T> from(IndexFile file) throws IOException;
     }
 
-    private BlockIndexReader(IndexStore indexes, BlockMeta block, boolean isLocal) {
+    private BlockIndexReader(IndexStore indexes, BlockMeta block, Optional<BlockPart> local) {
         this.indexes = indexes;
         this.block = block;
-        this.isLocal = isLocal;
+        this.local = local;
     }
 
     static BlockIndexReader ofStored(IndexStore indexes, BlockMeta block) {
-        return new BlockIndexReader(indexes, block, false);
+        return new BlockIndexReader(indexes, block, Optional.empty());
     }
 
     static BlockIndexReader ofLocal(BlockPart block) {
-        return new BlockIndexReader(IndexStore.of(block), block.meta(), true);
+        return new BlockIndexReader(IndexStore.of(block), block.meta(), Optional.of(block));
     }
 
     /** Empty if the block has no usable index. */
@@ -83,8 +89,51 @@ final class BlockIndexReader {
     /** The census of the block, and where its members are. */
     Optional<StoredSample> sample(ReadGate gate) {
         gate.beforeRead(0);
-        Optional<StoredSample> sample = read(SamplePart::open);
+        Optional<StoredSample> sample =
+                read(local.isPresent() ? this::localSample : SamplePart::open);
         gate.afterRead();
+        return sample;
+    }
+
+    /** Some copies of the block's sample; empty if the index cannot be read. */
+    Optional<SpanTable> read(StoredSample sample, TraceIds traces, ReadGate gate) {
+        gate.beforeRead(sample.bytes(traces));
+        Optional<SpanColumns> columns = read(index -> Optional.of(sample.read(index, traces)));
+        gate.afterRead();
+        return columns.map(SpanTable::new);
+    }
+
+    /** The block's sample for a comparison; it has no traces if it cannot be read. */
+    FlatComparison.Copies copies(ReadGate gate) {
+        Optional<StoredSample> sample = sample(gate);
+        return new FlatComparison.Copies() {
+            @Override
+            public double share() {
+                return sample.map(stored -> stored.census().plan().leastShare()).orElse(0.0);
+            }
+
+            @Override
+            public boolean has(TraceId trace) {
+                return sample.isPresent() && sample.get().hasCopy(trace);
+            }
+
+            @Override
+            public Optional<SpanTable> read(TraceIds traces) {
+                return BlockIndexReader.this.read(sample.orElseThrow(), traces, gate);
+            }
+        };
+    }
+
+    /** A page asks for it many times, so it stays with the block's reader. */
+    private Optional<StoredSample> localSample(IndexFile index) throws IOException {
+        ParquetFile file = local.orElseThrow().reader().file();
+        StoredSample kept = file.kept(ColumnCache.Kind.CENSUS, index.size(), StoredSample.class);
+        if (kept != null) {
+            return Optional.of(kept);
+        }
+        Optional<StoredSample> sample = SamplePart.open(index);
+        sample.ifPresent(
+                read -> file.keep(ColumnCache.Kind.CENSUS, index.size(), read, read.memoryBytes()));
         return sample;
     }
 
@@ -116,7 +165,7 @@ final class BlockIndexReader {
 
     private Optional<IndexFile> open() throws IOException {
         Optional<IndexEntry> entry =
-                isLocal
+                local.isPresent()
                         ? Optional.empty()
                         : indexes.catalog(new TenantId(block.tenantId()))
                                 .blockIndex(block.blockId());

@@ -29,9 +29,9 @@ final class SeriesMerger implements Merger {
     
 
     private final QuerySession session;
-    private final SeriesTask task;
     private final int maxSeries;
-    private final PartialSeries all;
+    private SeriesTask task;
+    private PartialSeries all;
 
     /** The answer has at most {@code maxSeries} series; 0 for no limit. */
     SeriesMerger(QuerySession session, SeriesTask task, int maxSeries) {
@@ -43,12 +43,7 @@ final class SeriesMerger implements Merger {
 
     /** Asks the rollups, and scans what they cannot answer. */
     MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
-        return answer(task.needsWholeTraces(), partial);
-    }
 
-    /** Likewise; without {@code joins}, each part of a split trace counts as a trace. */
-    MetricsAnswer answer(boolean joins, PartialAnswers<MetricsAnswer> partial)
-            throws InterruptedException {
         BlockSelection selection = session.selector().open(session.blocks(), task);
         Predicate<BlockMeta> answered = addRollups(selection);
         selection.exclude(task.condition());
@@ -59,14 +54,28 @@ final class SeriesMerger implements Merger {
             if (job.job().scope().block().filter(answered).isPresent()) {
                 session.query().explanation().skipped(job, "its rollup answered");
             } else {
-                scans.add(job.with(job.job().subset().within(task.subset())));
+                scans.add(job);
             }
         }
+        boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
         session.run(
-                joins ? withJoins(scans, answered) : scans,
+                task.needsWholeTraces() ? withJoins(scans, answered) : scans,
                 this,
                 session.config().metrics().concurrentJobs(),
-                run -> partial.changed(() -> finish(firstIntervalAfter(run.completeFromNanos()))));
+                run ->
+                        partial.changed(
+                                () ->
+                                        finish(
+                                                firstIntervalAfter(
+                                                        mayRepeat
+                                                                ? Long.MAX_VALUE
+                                                                : run.completeFromNanos()))));
+        if (mayRepeat && all.rareSides() != 0) {
+            session.ranAgain("the sample had too few traces of one side");
+            task = new SeriesTask(task.query(), task.plan().request(), all.rareSides());
+            all = task.plan().empty(session::hold);
+            return answer(partial);
+        }
         return finish(0);
     }
 
@@ -78,7 +87,7 @@ final class SeriesMerger implements Merger {
 
     /** Adds what rollups can answer; tells the stored and local blocks for which they have. */
     private Predicate<BlockMeta> addRollups(BlockSelection stored) throws InterruptedException {
-        if (!task.subset().isAll() || RollupQuery.of(task.plan()).isEmpty()) {
+        if (task.isOfSubset() || RollupQuery.of(task.plan()).isEmpty()) {
             return _ -> false;
         }
         RollupAnswers.add(task.plan(), stored, all);
@@ -100,7 +109,7 @@ final class SeriesMerger implements Merger {
             throws InterruptedException {
         SplitTraces split = new SplitTraces(session, task);
         split.findAll();
-        List<PlannedJob> joins = split.joins(task.subset());
+        List<PlannedJob> joins = split.joins();
         session.runInOrder(
                 split.partsIn(answered),
                 (_, result) -> all.subtract(task.answerOf(result).series()));
