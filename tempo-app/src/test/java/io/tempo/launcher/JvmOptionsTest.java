@@ -36,7 +36,7 @@ final class JvmOptionsTest {
     @Test
     void aLargeHeapBeginsSmallAndGrowsWithTheNeed() {
         assertThat(given("-Xmx2g").withDefaults(SERVER))
-                .contains("-XX:+UseG1GC", "-Xms32m")
+                .contains("-XX:+UseG1GC", "-Xms32m", "-XX:MinHeapFreeRatio=20")
                 .noneMatch(option -> option.startsWith("-Xmn"));
         assertThat(given("-Xmx2g", "-Xms1g", "-XX:GCTimeRatio=19").withDefaults(SERVER))
                 .doesNotContain("-Xms32m", "-XX:GCTimeRatio=9");

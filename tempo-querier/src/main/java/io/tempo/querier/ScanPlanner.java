@@ -16,6 +16,7 @@ import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.PlanColumns;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.CensusTask;
@@ -39,8 +40,8 @@ import java.util.stream.IntStream;
  * <ol>
  *   <li>The flat table answers, if it has all columns.
  *   <li>A few traces are read, if the flat table finds them for one of the query's filters, or the
- *       one column of an attribute with many values does, or the time range. They come from the
- *       excerpt if it has them all.
+ *       one column of an attribute with many values does, or those of exceptions, or the time
+ *       range. They come from the excerpt if it has them all.
  *   <li>The flat table answers, with the attributes that it lacks from the block.
  *   <li>The row group is scanned.
  * </ol>
@@ -52,6 +53,8 @@ final class ScanPlanner {
 
     /** A filter is tried if it passes at most so many spans for each trace. */
     private static final double MAX_PROBED_ROWS = 2;
+
+    private static final String EXCEPTION_FIELDS = "event.exception.";
 
     private final Task.OfTables<?> task;
     private final JobResources job;
@@ -70,12 +73,7 @@ final class ScanPlanner {
 
     record Few(BitSet traces, String step) implements Plan {}
 
-    record Excerpted(Excerpt excerpt, BitSet traces) implements Plan {
-        @Override
-        public String step() {
-            return "narrowed by the flat table, read from the excerpt";
-        }
-    }
+    record Excerpted(Excerpt excerpt, BitSet traces, String step) implements Plan {}
 
     record Scan(String step) implements Plan {}
 
@@ -127,6 +125,7 @@ final class ScanPlanner {
             Optional<Plan> few =
                     byFlatTable(index, number, probes, table)
                             .or(() -> byAttribute(probes, table))
+                            .or(() -> byException(index, number, table, visitor))
                             .or(() -> byTime(table));
             probes.forEach(probe -> stats.add(0, 0, probe.scan.bytesRead()));
             if (few.isPresent()) {
@@ -157,19 +156,67 @@ final class ScanPlanner {
                     && fetch(index, probe.scan)) {
                 BitSet traces = probe.scan.traces();
                 partTests.addFilter(probe.filter, table, traces);
-                for (Excerpt excerpt :
-                        traces.isEmpty() ? List.<Excerpt>of() : index.excerpts(job)) {
-                    if (excerpt.rowGroup() == rowGroup
-                            && traces.stream().allMatch(row -> excerpt.positionOf(row) >= 0)) {
-                        return Optional.of(new Excerpted(excerpt, traces));
-                    }
-                }
-                if (areFew(traces, table)) {
-                    return Optional.of(new Few(traces, "narrowed by the flat table"));
+                Optional<Plan> few =
+                        narrowed(index, rowGroup, table, traces, "narrowed by the flat table");
+                if (few.isPresent()) {
+                    return few;
                 }
             }
         }
         return Optional.empty();
+    }
+
+    /** Reads some traces from the excerpt if it has them all, or from the block if they are few. */
+    private Optional<Plan> narrowed(
+            BlockIndexReader index, int rowGroup, TraceTable table, BitSet traces, String step) {
+        for (Excerpt excerpt : traces.isEmpty() ? List.<Excerpt>of() : index.excerpts(job)) {
+            if (excerpt.rowGroup() == rowGroup
+                    && traces.stream().allMatch(row -> excerpt.positionOf(row) >= 0)) {
+                return Optional.of(
+                        new Excerpted(excerpt, traces, step + ", read from the excerpt"));
+            }
+        }
+        return areFew(traces, table) ? Optional.of(new Few(traces, step)) : Optional.empty();
+    }
+
+    /**
+     * The flat table has no events, but exceptions are mostly in the excerpt's traces with errors.
+     */
+    private Optional<Plan> byException(
+            BlockIndexReader index, int rowGroup, TraceTable table, TableVisitor<?> visitor) {
+        for (int i = 0; i < filters.size(); i++) {
+            Pipeline filter = filters.get(i);
+            FieldExpression condition = SpanRelations.conditions(filter).getFirst();
+            if (isAboutExceptions(condition)
+                    && index.excerpts(job).stream().anyMatch(one -> one.rowGroup() == rowGroup)
+                    && visitor.mayGainFrom(table)) {
+                job.begin(Purpose.SCAN, 0);
+                BitSet traces =
+                        LiteralSearch.of(List.of(filter))
+                                .flatMap(search -> search.candidates(table))
+                                .orElseGet(() -> passing(condition, table));
+                partTests.addFilter(i, table, traces);
+                return narrowed(index, rowGroup, table, traces, "narrowed by exceptions");
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isAboutExceptions(FieldExpression condition) {
+        return switch (condition) {
+            case FieldExpression.Exists(FieldExpression.Field field, _) ->
+                    field.text().startsWith(EXCEPTION_FIELDS);
+            case FieldExpression.BinaryOperation(
+                            Operator operator,
+                            FieldExpression.Field field,
+                            FieldExpression.Literal value,
+                            _) ->
+                    field.text().startsWith(EXCEPTION_FIELDS)
+                            || (operator == Operator.EQUAL
+                                    && field.text().equals("event:name")
+                                    && value.value().equals(new Static.StringValue("exception")));
+            default -> false;
+        };
     }
 
     /** An attribute that the flat table lacks has many values, so each of them is likely rare. */

@@ -257,7 +257,7 @@ final class TableRun {
                     int[] rows = traces.stream().toArray();
 return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
                 }
-                case ScanPlanner.Excerpted(Excerpt excerpt, BitSet traces) -> {
+                case ScanPlanner.Excerpted(Excerpt excerpt, BitSet traces, _) -> {
                     int[] rows = traces.stream().toArray();
                     return Optional.of(gate -> table(block, index, excerpt, rows, gate));
                 }

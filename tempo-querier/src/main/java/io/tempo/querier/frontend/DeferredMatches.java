@@ -45,7 +45,9 @@ final class DeferredMatches {
     /** The matches of a task, of which {@code read} gets those that are complete. */
     DeferredMatches(SearchTask task, TopTraces read) {
         this.task = task;
-        this.ranked = new TopTraces(task.order(), task.limits().traces(), read::thresholdNanos, Long.MAX_VALUE);
+        this.ranked =
+                new TopTraces(
+                        task.order(), task.limits().traces(), read::thresholdNanos, Long.MAX_VALUE);
     }
 
     /** The same scans, of which those that share a block may defer their matches. */
@@ -61,13 +63,15 @@ final class DeferredMatches {
         return scans.stream().map(scan -> allowedIn(scan, task, tasks)).toList();
     }
 
-    private static PlannedJob allowedIn(PlannedJob scan, SearchTask task, Map<Integer, SearchTask> tasks) {
+    private static PlannedJob allowedIn(
+            PlannedJob scan, SearchTask task, Map<Integer, SearchTask> tasks) {
         Job job = scan.job();
         if (!(job.scope() instanceof Scope.StoredBlock block) || block.meta().totalRecords() < 2) {
             return scan;
         }
         int matches = Math.ceilDiv(SURPLUS * task.limits().traces(), block.meta().totalRecords());
-        SearchTask ranking = tasks.computeIfAbsent(Math.max(SURPLUS, matches), task::withPositionsFrom);
+        SearchTask ranking =
+                tasks.computeIfAbsent(Math.max(SURPLUS, matches), task::withPositionsFrom);
         return new PlannedJob(
                 new Job(job.tenant(), ranking, block, job.subset()),
                 scan.place(),
@@ -89,7 +93,9 @@ final class DeferredMatches {
         found.forEach(match -> ranked.add(TraceMatch.at(TracePosition.of(match))));
         Map<Boolean, List<TraceMatch>> deferred =
                 found.stream()
-                        .collect(Collectors.partitioningBy(match -> isAllowedIn(job) && match.spanSets().isEmpty()));
+                        .collect(
+                                Collectors.partitioningBy(
+                                        match -> isAllowedIn(job) && match.spanSets().isEmpty()));
         if (!deferred.get(true).isEmpty()) {
             List<TraceId> ids = byScan.computeIfAbsent(job, _ -> new ArrayList<>());
             deferred.get(true).forEach(match -> ids.add(match.traceId()));
@@ -113,9 +119,16 @@ final class DeferredMatches {
 
     /** A job for each scan whose deferred matches are among the first. */
     List<PlannedJob> reads() {
-        Set<TraceId> first = ranked.kept().stream().map(kept -> kept.best().traceId()).collect(Collectors.toSet());
+        Set<TraceId> first =
+                ranked.kept().stream()
+                        .map(kept -> kept.best().traceId())
+                        .collect(Collectors.toSet());
         return byScan.entrySet().stream()
-                .map(scan -> share(scan.getKey().job(), scan.getValue().stream().filter(first::contains).toList()))
+                .map(
+                        scan ->
+                                share(
+                                        scan.getKey().job(),
+                                        scan.getValue().stream().filter(first::contains).toList()))
                 .filter(share -> !share.traces().isEmpty())
                 .map(share -> JoinPlanner.jobOn(task, List.of(share), share.times()))
                 .toList();

@@ -81,7 +81,10 @@ final class SearchMerger implements Merger {
         List<PlannedJob> timed = jobs.subList(ofAnyTime, jobs.size());
         long ofNewestBlock =
                 timed.stream()
-                        .takeWhile(job -> DeferredMatches.isAllowedIn(job) && job.place().equals(timed.getFirst().place()))
+                        .takeWhile(
+                                job ->
+                                        DeferredMatches.isAllowedIn(job)
+                                                && job.place().equals(timed.getFirst().place()))
                         .count();
         return new RampUp(
                 ofAnyTime + (int) Math.max(NEWEST_JOBS, ofNewestBlock),

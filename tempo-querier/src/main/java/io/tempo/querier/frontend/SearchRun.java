@@ -116,11 +116,20 @@ final class SearchRun {
         List<PlannedJob> scans =
                 task.since() != 0
                         ? session.arrivals(task)
-                        : DeferredMatches.allowedIn(session.newestFirst(task, session.select(task), session.config().search().targetBytesPerJob()), task);
+                        : DeferredMatches.allowedIn(
+                                session.newestFirst(
+                                        task,
+                                        session.select(task),
+                                        session.config().search().targetBytesPerJob()),
+                                task);
         if (scansParts) {
             Optional<Condition> exact =
                     task.partFilters().stream()
-                            .filter(_ -> partial.areWanted() && task.usesIndex() && task.since() == 0)
+                            .filter(
+                                    _ ->
+                                            partial.areWanted()
+                                                    && task.usesIndex()
+                                                    && task.since() == 0)
                             .flatMap(filter -> Conditions.ofExactWord(filter).stream())
                             .findFirst();
             if (exact.isPresent()) {
@@ -161,7 +170,9 @@ final class SearchRun {
             BlockSelection selection = session.selector().openLocal(some, task);
             selection.exclude(value);
             for (RecentPart part : some) {
-                if (part instanceof BlockPart block && selection.isIndexed(block.meta()) && selection.isScanned(block.meta())) {
+                if (part instanceof BlockPart block
+                        && selection.isIndexed(block.meta())
+                        && selection.isScanned(block.meta())) {
                     having.add(block.meta());
                 }
             }
@@ -173,12 +184,16 @@ final class SearchRun {
     }
 
     /** Further jobs, on the first stripes of stored blocks whose needles have a value. */
-    private Stream<PlannedJob> inStoredBlocks(SearchTask task, Condition value) throws InterruptedException {
+    private Stream<PlannedJob> inStoredBlocks(SearchTask task, Condition value)
+            throws InterruptedException {
         BlockSelection selection = session.selector().open(session.blocks(), task);
         selection.exclude(value);
         selection.findStripes(value);
         return JobPlanner.plan(session.sources(), task, 1, 1).stream()
-                .filter(job -> job.job().scope() instanceof Scope.StoredBlock block && selection.isIndexed(block.meta()))
+                .filter(
+                        job ->
+                                job.job().scope() instanceof Scope.StoredBlock block
+                                        && selection.isIndexed(block.meta()))
                 .flatMap(job -> selection.cut(job).stream())
                 .limit(MAX_EXACT_JOBS);
     }

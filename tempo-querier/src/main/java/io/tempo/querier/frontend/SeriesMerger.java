@@ -26,8 +26,6 @@ final class SeriesMerger implements Merger {
     /** Jobs to begin with; their results show how many fit in memory. */
     private static final int FIRST_JOBS = 32;
 
-    
-
     private final QuerySession session;
     private final int maxSeries;
     private SeriesTask task;

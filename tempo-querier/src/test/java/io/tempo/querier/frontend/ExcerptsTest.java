@@ -44,6 +44,12 @@ final class ExcerptsTest {
                     + " = ``) } | histogram_over_time(trace:duration) by (trace:outcome) with"
                     + " (zeros=true";
 
+    private static final List<String> EXCEPTIONS =
+            List.of(
+                    "{ event.exception.type != nil }",
+                    "{ event.exception.type =~ `Type[02]` }",
+                    "{ event:name = `exception` }");
+
     private final IndexKit kit = new IndexKit();
 
     /** Of two blocks, the second also has late spans for one trace in 100 of the first. */
@@ -65,7 +71,15 @@ final class ExcerptsTest {
                         .time(start + (isLate ? MINUTE : 0), 0)
                         .attribute("token", new BigInteger(200, random).toString(32));
                 if (child == 2 && trace % 150 == 0) {
-                    own.status(2, "").event(0, "exception", Map.of("why", "cause " + trace));
+                    own.status(2, "")
+                            .event(
+                                    0,
+                                    "exception",
+                                    Map.of(
+                                            "why",
+                                            "cause " + trace,
+                                            "exception.type",
+                                            "Type" + trace % 4));
                 }
                 own.end();
             }
@@ -104,6 +118,21 @@ final class ExcerptsTest {
     }
 
     @Test
+    void exceptionsAreReadFromTheExcerpts() throws Exception {
+        index(_ -> true);
+
+        for (String query : EXCEPTIONS) {
+            SearchAnswer answer = search(query);
+            assertThat(answer.work().work().steps())
+                    .as(query)
+                    .containsOnlyKeys("narrowed by exceptions, read from the excerpt");
+            assertThat(answer.traces())
+                    .hasSize(2 * TRACES / 150)
+                    .isEqualTo(search(query + " with (index=false)").traces());
+        }
+    }
+
+    @Test
     void splitTracesThatAnExcerptLacksAreReadFromTheBlock() throws Exception {
         index(id -> id.low() % 2 == 0);
 
@@ -133,7 +162,11 @@ final class ExcerptsTest {
                 .isEqualTo(2.0 * TRACES);
         assertThat(NewBlocksTest.values(heatMap))
                 .isEqualTo(NewBlocksTest.values(heatMap(", index=false")));
-        for (String query : List.of(FAILED, "{ name = `order` } > " + FAILED)) {
+        for (String query :
+                List.of(
+                        FAILED,
+                        "{ name = `order` } > " + FAILED,
+                        "{ name = `order` } > " + EXCEPTIONS.getFirst())) {
             assertThat(search(query).traces())
                     .hasSize(2 * TRACES / 150)
                     .isEqualTo(search(query + " with (index=false)").traces());

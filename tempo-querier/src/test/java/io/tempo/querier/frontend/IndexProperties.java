@@ -15,23 +15,21 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.search.Conditions;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.TestBlocks;
+import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.ScanScheduler;
-import io.tempo.querier.job.Job;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.remote.Wire;
-import io.tempo.core.index.search.Conditions;
-import io.tempo.core.traceql.Pipeline;
-import java.util.concurrent.atomic.AtomicBoolean;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.Scope;
@@ -40,6 +38,7 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.remote.Wire;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -55,6 +54,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Queries have the same answers with and without indexes, whatever state these are in. */
 final class IndexProperties {
@@ -118,9 +118,14 @@ final class IndexProperties {
         RandomBlocks data = new RandomBlocks(random);
         IndexKit kit = new IndexKit();
         for (int block = 0; block < 3; block++) {
-            kit.write(data.spans(false), TestBlocks.withRowGroupBytes(kit.spec(BlockVersion.VPARQUET5), block == 0 ? 100_000 : 2000));
+            kit.write(
+                    data.spans(false),
+                    TestBlocks.withRowGroupBytes(
+                            kit.spec(BlockVersion.VPARQUET5), block == 0 ? 100_000 : 2000));
         }
-        kit.write(data.spans(true), TestBlocks.withRowGroupBytes(kit.spec(BlockVersion.VPARQUET5), 50_000));
+        kit.write(
+                data.spans(true),
+                TestBlocks.withRowGroupBytes(kit.spec(BlockVersion.VPARQUET5), 50_000));
         writeIndexes(kit, random);
         kit.resultCacheBytes = random.nextInt(2) << 24;
         AtomicBoolean deferred = new AtomicBoolean();
@@ -129,7 +134,8 @@ final class IndexProperties {
                         (job, control) -> {
                             JobResult result = Wire.to(querier).run(job, control);
                             if (result.answer() instanceof Answer.Traces found
-                                    && found.traces().stream().anyMatch(trace -> trace.spanSets().isEmpty())) {
+                                    && found.traces().stream()
+                                            .anyMatch(trace -> trace.spanSets().isEmpty())) {
                                 deferred.set(true);
                             }
                             return result;
@@ -159,7 +165,8 @@ final class IndexProperties {
         Statistics.coverage(cases -> cases.check(true).percentage(p -> p > 10));
     }
 
-    private static List<ByteString> list(IndexKit.Server server, String query, long[] window, int limit)
+    private static List<ByteString> list(
+            IndexKit.Server server, String query, long[] window, int limit)
             throws InterruptedException {
         SearchTask task =
                 new SearchTask(

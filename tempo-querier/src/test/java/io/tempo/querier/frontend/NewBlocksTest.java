@@ -23,12 +23,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
 import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.ArrayList;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -124,7 +124,8 @@ final class NewBlocksTest {
                 };
 
         try (IndexKit.Server server = kit.server()) {
-            for (Map.Entry<String, Long> word : Map.of("u-7", 7L, "0".repeat(31) + "9", 9L).entrySet()) {
+            for (Map.Entry<String, Long> word :
+                    Map.of("u-7", 7L, "0".repeat(31) + "9", 9L).entrySet()) {
                 String query = "{ words(`" + word.getKey() + "`) }";
                 atOnce.clear();
                 SearchTask task =
@@ -134,7 +135,8 @@ final class NewBlocksTest {
                 SearchAnswer answer = server.frontend.search(FrontendKit.query(), task, client);
 
                 assertThat(atOnce).as(query).containsExactly(word.getValue());
-                assertThat(answer.traces()).isEqualTo(search(server, query + " with (index=false)", MINUTE).traces());
+                assertThat(answer.traces())
+                        .isEqualTo(search(server, query + " with (index=false)", MINUTE).traces());
             }
         }
     }

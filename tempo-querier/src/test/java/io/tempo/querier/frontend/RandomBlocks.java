@@ -173,9 +173,14 @@ final class RandomBlocks {
                         "{ nestedSetParent < 0 }",
                         "{ status != error && resource.service.name != nil }",
                         "{ kind = server || name != \"\" }");
-        String ofParents = pick(List.of("{ name != \"name1\" } > ", "{ resource.service.name = \"service0\" } > "));
+        String ofParents =
+                pick(
+                        List.of(
+                                "{ name != \"name1\" } > ",
+                                "{ resource.service.name = \"service0\" } > "));
         String query =
-                (random.nextInt(4) == 0 ? ofParents : "") + (random.nextBoolean() ? filter() : pick(ofRollups))
+                (random.nextInt(4) == 0 ? ofParents : "")
+                        + (random.nextBoolean() ? filter() : pick(ofRollups))
                         + pick(
                                 List.of(
                                         " | rate()",

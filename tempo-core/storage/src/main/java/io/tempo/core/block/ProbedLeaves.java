@@ -78,7 +78,13 @@ final class ProbedLeaves {
 
     /** Adds a leaf, unless it is -1 or has no values of a wanted type. */
     void add(int leaf) {
-        if (rows.mayHaveValues(leaf) && (typeOf(leaf) == PhysicalType.BYTE_ARRAY ? mayHaveText(leaf) : probe.number().isPresent())) { leaves.set(leaf); } }
+        if (rows.mayHaveValues(leaf)
+                && (typeOf(leaf) == PhysicalType.BYTE_ARRAY
+                        ? mayHaveText(leaf)
+                        : probe.number().isPresent())) {
+            leaves.set(leaf);
+        }
+    }
 
     /** Reads nothing; in most row groups all status messages are empty. */
     private boolean mayHaveText(int leaf) {

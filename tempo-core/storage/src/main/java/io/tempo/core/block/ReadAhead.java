@@ -58,9 +58,15 @@ final class ReadAhead {
                 return leaf;
             }
         }
-        for (int leaf : new int[] {schema.spanStatusCode, schema.spanNestedSetParent}) { if (leaf >= 0 && chunks.get(leaf)) { return leaf; } }
+        for (int leaf : new int[] {schema.spanStatusCode, schema.spanNestedSetParent}) {
+            if (leaf >= 0 && chunks.get(leaf)) {
+                return leaf;
+            }
+        }
         // For a few pages, a further request costs more than decoding a larger leaf twice.
         boolean hasFewPages = rows.pageCount() < FEW_PAGES && !chunks.get(schema.spanKind);
-        return hasFewPages && chunks.get(schema.spanDuration) ? schema.spanDuration : schema.spanKind;
+        return hasFewPages && chunks.get(schema.spanDuration)
+                ? schema.spanDuration
+                : schema.spanKind;
     }
 }

@@ -71,10 +71,14 @@ final class TableSearch {
         this.result = result;
     }
 
-    /** @param positionsFrom as for {@link SearchExecutor#of(io.tempo.core.traceql.Query, int)} */
+    /**
+     * @param positionsFrom as for {@link SearchExecutor#of(io.tempo.core.traceql.Query, int)}
+     */
     void run(int positionsFrom, SearchStats stats) {
         if (findFewByRank() || findByFilters()) {
-            if (positionsFrom > 0 && table.isRemote() && candidates.haveMatches(positionsFrom, this::matches)) {
+            if (positionsFrom > 0
+                    && table.isRemote()
+                    && candidates.haveMatches(positionsFrom, this::matches)) {
                 candidates.offerPositions(this::matches);
             } else {
                 candidates.offer(this::match);
@@ -126,7 +130,12 @@ final class TableSearch {
     /** The columns that results show, beside those of the filters and of {@link Candidates}. */
     static List<TableColumn> shownColumns(QueryPlan plan, Optional<DetailsHint> hint) {
         List<TableColumn> columns =
-                new ArrayList<>(List.of(TableColumn.Derived.SERVICE_STATS, NumberField.SPAN_ID, NumberField.SPAN_START, NumberField.SPAN_DURATION));
+                new ArrayList<>(
+                        List.of(
+                                TableColumn.Derived.SERVICE_STATS,
+                                NumberField.SPAN_ID,
+                                NumberField.SPAN_START,
+                                NumberField.SPAN_DURATION));
         columns.addAll(plan.selectedColumns());
         hint.ifPresent(_ -> columns.addAll(DetailsReader.COLUMNS));
         return columns;

@@ -168,6 +168,10 @@ public final class SpanRelations {
                         .map(SpanRelations::required)
                         .reduce(SpanRelations::either)
                         .ifPresent(required::addAll);
+            } else if (condition instanceof FieldExpression.Exists(Field field, _)
+                    && !isOfSpan(field)
+                    && !relates(condition)) {
+                required.add(condition);
             } else if (condition instanceof FieldExpression.Words words) {
                 words.words()
                         .each()

@@ -73,7 +73,8 @@ public final class IndexFile implements Weighed {
     /** Likewise for a page that the head does not list. */
     private record PlaceKey(int headChecksum, IndexPage page) {}
 
-    private IndexFile( String key,
+    private IndexFile(
+            String key,
             RangeReader reader,
             IndexCache cache,
             ByteBuffer tail,

@@ -14,7 +14,7 @@ import java.nio.ByteBuffer;
  */
 public record StoredPage(ByteBuffer bytes, int rawLength) implements Weighed {
 
- /** A page without content. */
+    /** A page without content. */
     public static final StoredPage EMPTY = raw(new byte[0]);
 
     private static final int ZSTD_LEVEL = 3;

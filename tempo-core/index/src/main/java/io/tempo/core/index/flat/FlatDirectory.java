@@ -36,7 +36,9 @@ record FlatDirectory(
 
     /** Whether the table knows a column's values, be it that no span has any. */
     boolean covers(String name) {
-        return columns.containsKey(name) ? !columns.get(name).isEmpty() : isComplete && !FlatColumns.OF_PARENTS.contains(name);
+        return columns.containsKey(name)
+                ? !columns.get(name).isEmpty()
+                : isComplete && !FlatColumns.OF_PARENTS.contains(name);
     }
 
     /** Whether a column is stored. */

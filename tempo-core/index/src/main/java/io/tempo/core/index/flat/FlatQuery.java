@@ -22,7 +22,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What a query that judges single spans, or spans by their parents, needs of flat tables. Immutable. */
+/**
+ * What a query that judges single spans, or spans by their parents, needs of flat tables.
+ * Immutable.
+ */
 public final class FlatQuery {
 
     private final RowFilter filter;
@@ -73,10 +76,12 @@ public final class FlatQuery {
             List<QueryPlan> plans, List<TableColumn> more, Optional<MetricsPlan> metrics) {
         List<TableColumn> columns = new ArrayList<>(more);
         // Several functions would share rows that only one of them has chosen by their parents.
-        boolean mayChooseByParent = plans.size() == 1 && metrics.filter(MetricsPlan::comparesAttributes).isEmpty();
+        boolean mayChooseByParent =
+                plans.size() == 1 && metrics.filter(MetricsPlan::comparesAttributes).isEmpty();
         for (QueryPlan plan : plans) {
             boolean isDecided =
-                    plan.pipeline().stages().stream().allMatch(SpansetExpression.SpansetFilter.class::isInstance)
+                    plan.pipeline().stages().stream()
+                                    .allMatch(SpansetExpression.SpansetFilter.class::isInstance)
                             || (mayChooseByParent && RowFilter.findsChildren(plan.pipeline()));
             if (plan.readsAllAttributes() || !isDecided) {
                 return Optional.empty();
@@ -94,7 +99,9 @@ public final class FlatQuery {
     public static Optional<FlatQuery> ofConditions(Pipeline filter) {
         List<QueryPlan> plans = List.of(QueryPlan.of(filter));
         List<TableColumn> columns =
-                RowFilter.tests(RowFilter.of(plans, Optional.empty())).map(RowFilter.OfColumn::column).toList();
+                RowFilter.tests(RowFilter.of(plans, Optional.empty()))
+                        .map(RowFilter.OfColumn::column)
+                        .toList();
         return columns.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new FlatQuery(plans, columns, Optional.empty()));

@@ -74,12 +74,15 @@ public final class FlatScan {
                             name ->
                                     !Set.of(FlatColumns.DURATION, FlatColumns.POSITION)
                                             .contains(name))
-                    .filter(name -> !FlatColumns.OF_PARENTS.contains(name)).forEach(names::add); }
+                    .filter(name -> !FlatColumns.OF_PARENTS.contains(name))
+                    .forEach(names::add);
+        }
         if (!substitutes.isEmpty()) {
             names.add(FlatColumns.POSITION);
         }
         // The first page of the starts is no dictionary, and no filter needs it.
-        List<IndexPage> dictionaries = pagesOf(Sets.difference(names, Set.of(FlatColumns.START)), 0);
+        List<IndexPage> dictionaries =
+                pagesOf(Sets.difference(names, Set.of(FlatColumns.START)), 0);
         pages.takeCached(dictionaries);
         if (!pages.reads(dictionaries).isEmpty()) {
             List<IndexPage> all = pagesOf(-1);

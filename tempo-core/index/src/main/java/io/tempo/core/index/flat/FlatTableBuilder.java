@@ -158,18 +158,25 @@ final class FlatTableBuilder {
         DictionaryBuilder ofNames = new DictionaryBuilder(names.strings(), new long[0], MAX_VALUES);
         add(
                 FlatColumns.PARENT_NAME,
-                ofParents(parents, ofNames, span -> ofNames.number(ValueType.STRING, names.ids()[span])));
-        AttributeColumn services = table.attribute(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
+                ofParents(
+                        parents,
+                        ofNames,
+                        span -> ofNames.number(ValueType.STRING, names.ids()[span])));
+        AttributeColumn services =
+                table.attribute(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
         if (services != null) {
             DictionaryBuilder values =
                     new DictionaryBuilder(services.strings(), services.elements(), MAX_VALUES);
             int[] codes = new int[storedResources];
             Arrays.setAll(codes, r -> values.number(services.types()[r], services.values()[r]));
-            add(FlatColumns.PARENT_SERVICE, ofParents(parents, values, span -> codes[spanResource[span]]));
+            add(
+                    FlatColumns.PARENT_SERVICE,
+                    ofParents(parents, values, span -> codes[spanResource[span]]));
         }
     }
 
-    private List<StoredPage> ofParents(int[] parents, DictionaryBuilder values, IntUnaryOperator codeOfSpan) {
+    private List<StoredPage> ofParents(
+            int[] parents, DictionaryBuilder values, IntUnaryOperator codeOfSpan) {
         for (int span = 0; span < numbers.length; span++) {
             int code = parents[span] < 0 ? 0 : codeOfSpan.applyAsInt(parents[span]);
             if (code == DictionaryBuilder.FULL) {
@@ -333,7 +340,10 @@ final class FlatTableBuilder {
 
     /** The bytes of a column, divided by the share of queries that need it, roughly. */
     private double cost(String name) {
-        boolean isAttribute = name.startsWith("span.") || name.startsWith("resource.") || FlatColumns.OF_PARENTS.contains(name);
+        boolean isAttribute =
+                name.startsWith("span.")
+                        || name.startsWith("resource.")
+                        || FlatColumns.OF_PARENTS.contains(name);
         return bytesOf(name)
                 / (REQUIRED.contains(name)
                         ? 1

@@ -11,8 +11,8 @@ import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.Operator;
-import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
 import io.tempo.core.traceql.SpansetOperator;
@@ -75,10 +75,18 @@ sealed interface RowFilter {
     private static Optional<RowFilter> ofStage(Stage stage) {
         return switch (stage) {
             case SpansetFilter filter -> Optional.of(of(filter.expression()));
-            case SpansetOperation(SpansetOperator operator, SpansetFilter left, SpansetFilter right, _)
+            case SpansetOperation(
+                            SpansetOperator operator,
+                            SpansetFilter left,
+                            SpansetFilter right,
+                            _)
                     when operator == SpansetOperator.CHILD ->
                     onParents(of(left.expression()))
-                            .map(parents -> new Junction(true, List.of(parents, of(right.expression()))));
+                            .map(
+                                    parents ->
+                                            new Junction(
+                                                    true,
+                                                    List.of(parents, of(right.expression()))));
             default -> Optional.empty();
         };
     }
@@ -87,9 +95,11 @@ sealed interface RowFilter {
     private static Optional<RowFilter> onParents(RowFilter filter) {
         return switch (filter) {
             case OfColumn test ->
-                    FlatColumns.ofParent(test.column).map(name -> new OfColumn(name, test.column, test.condition));
+                    FlatColumns.ofParent(test.column)
+                            .map(name -> new OfColumn(name, test.column, test.condition));
             case Junction(boolean all, List<RowFilter> own) -> {
-                List<RowFilter> moved = own.stream().flatMap(one -> onParents(one).stream()).toList();
+                List<RowFilter> moved =
+                        own.stream().flatMap(one -> onParents(one).stream()).toList();
                 yield own.isEmpty() || moved.size() < own.size()
                         ? Optional.empty()
                         : Optional.of(new Junction(all, moved));
@@ -100,7 +110,10 @@ sealed interface RowFilter {
     private static RowFilter of(FieldExpression condition) {
         Optional<TableColumn> column = onlyColumn(condition);
         if (column.isPresent()) {
-            return new OfColumn(FlatColumns.name(column.get()).orElseThrow(), column.get(), Filters.plan(List.of(condition)));
+            return new OfColumn(
+                    FlatColumns.name(column.get()).orElseThrow(),
+                    column.get(),
+                    Filters.plan(List.of(condition)));
         }
         return condition instanceof BinaryOperation chain && chain.operator().isLogical()
                 ? new Junction(
@@ -199,7 +212,9 @@ sealed interface RowFilter {
             long chunks = 0;
             // Without a parent, no condition on it holds.
             int first = FlatColumns.OF_PARENTS.contains(name) ? 1 : 0;
-            for (int code = passing.next(first); code < passing.size(); code = passing.next(code + 1)) {
+            for (int code = passing.next(first);
+                    code < passing.size();
+                    code = passing.next(code + 1)) {
                 passes[code] = 1;
                 chunks |= dictionary.chunks(code);
             }

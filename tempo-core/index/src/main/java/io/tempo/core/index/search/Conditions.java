@@ -63,8 +63,8 @@ public final class Conditions {
     }
 
     /**
-     * Where the first word of a {@code words()} filter is a whole rare value or a trace id; empty for other
-     * filters.
+     * Where the first word of a {@code words()} filter is a whole rare value or a trace id; empty
+     * for other filters.
      */
     public static Optional<Condition> ofExactWord(Pipeline filter) {
         if (!(filter.stages().getFirst()

@@ -118,8 +118,13 @@ final class FlatTableProperties {
     void answerForTheChildrenOfAServiceOrAName() throws IOException {
         write(spans(new Random(1), 500), 1 << 30);
 
-        for (String parent : List.of("resource.service.name = \"a\"", "name != \"GET\"", "name = \"\" || resource.service.name = \"\"")) {
-            String query = "{ " + parent + " } > { kind = server } | { status != ok } | rate() by (name)";
+        for (String parent :
+                List.of(
+                        "resource.service.name = \"a\"",
+                        "name != \"GET\"",
+                        "name = \"\" || resource.service.name = \"\"")) {
+            String query =
+                    "{ " + parent + " } > { kind = server } | { status != ok } | rate() by (name)";
             assertThat(compare(query, AXIS)).as(query).isTrue();
         }
     }
@@ -132,8 +137,8 @@ final class FlatTableProperties {
         for (String query :
                 List.of(
                         "{ } >> { } | rate()",
-"{ name = \"GET\" && kind = client } > { } | rate()",
-"{ name = \"GET\" } !> { } | rate()",
+                        "{ name = \"GET\" && kind = client } > { } | rate()",
+                        "{ name = \"GET\" } !> { } | rate()",
                         "{ event:name = \"a\" } | rate()",
                         "{ parent.span.x = 1 } | rate()",
                         "{ words(\"a\") } | rate()",
@@ -366,7 +371,8 @@ final class FlatTableProperties {
                                 : random.nextLong(300 * SECOND);
                 random.nextBytes(id);
                 // A few spans are their own parents, and so have no numbers.
-                int parent = span == 1 ? 0 : random.nextInt(50) == 0 ? span : random.nextInt(1, span);
+                int parent =
+                        span == 1 ? 0 : random.nextInt(50) == 0 ? span : random.nextInt(1, span);
                 spans.begin(trace, span, parent)
                         .name(pick(random, List.of("GET", "PUT", "")))
                         .kind(random.nextInt(6))
@@ -424,9 +430,19 @@ final class FlatTableProperties {
         return switch (random.nextInt(depth == 0 ? 4 : 7)) {
             case 0, 1, 2 ->
                     pick(random, List.of("name", "resource.service.name"))
-                            + pick(random, List.of(" = \"a\"", " != \"GET\"", " = \"\"", " =~ \"P.*|b\"", " != nil"));
+                            + pick(
+                                    random,
+                                    List.of(
+                                            " = \"a\"",
+                                            " != \"GET\"",
+                                            " = \"\"",
+                                            " =~ \"P.*|b\"",
+                                            " != nil"));
             case 3 -> condition(random, 0);
-            default -> ofParent(random, 0) + pick(random, List.of(" && ", " || ")) + ofParent(random, 0);
+            default ->
+                    ofParent(random, 0)
+                            + pick(random, List.of(" && ", " || "))
+                            + ofParent(random, 0);
         };
     }
 
