@@ -95,12 +95,17 @@ final class BlockIndexReader {
         return sample;
     }
 
-    /** Fetches some copies of the block's sample. The result decodes them; it gives nothing if the index cannot be read. */
+    /**
+     * Fetches some copies of the block's sample. The result decodes them; it gives nothing if the
+     * index cannot be read.
+     */
     Supplier<Optional<SpanTable>> fetch(StoredSample sample, TraceIds traces, ReadGate gate) {
         gate.beforeRead(sample.bytes(traces));
-        Optional<StoredSample.Fetched> pages = read(index -> Optional.of(sample.fetch(index, traces)));
+        Optional<StoredSample.Fetched> pages =
+                read(index -> Optional.of(sample.fetch(index, traces)));
         gate.afterRead();
-        return () -> pages.flatMap(fetched -> read(_ -> Optional.of(new SpanTable(fetched.decode()))));
+        return () ->
+                pages.flatMap(fetched -> read(_ -> Optional.of(new SpanTable(fetched.decode()))));
     }
 
     /** The block's sample for a comparison; it has no traces if it cannot be read. */

@@ -60,14 +60,23 @@ final class SampledPlace implements PartSource {
         if (copied.size() > 1 && sample.bytes(copied) > TraceBatches.MAX_BYTES) {
             return Optional::empty;
         }
-        List<TraceTable> rest = fromBlock(ids.filter(id -> !copied.contains(id) && (copies == TraceSubset.Copies.FIRST || sample.isMember(id))), gate);
+        List<TraceTable> rest =
+                fromBlock(
+                        ids.filter(
+                                id ->
+                                        !copied.contains(id)
+                                                && (copies == TraceSubset.Copies.FIRST
+                                                        || sample.isMember(id))),
+                        gate);
         if (copied.isEmpty()) {
             return () -> Optional.of(rest);
         }
         Supplier<Optional<SpanTable>> fetched = index.fetch(sample, copied, gate);
         return () -> {
             Optional<SpanTable> table = fetched.get();
-            List<TraceTable> tables = new ArrayList<>(table.isPresent() ? List.of(table.get()) : fromBlock(copied, gate));
+            List<TraceTable> tables =
+                    new ArrayList<>(
+                            table.isPresent() ? List.of(table.get()) : fromBlock(copied, gate));
             tables.addAll(rest);
             return Optional.of(tables);
         };

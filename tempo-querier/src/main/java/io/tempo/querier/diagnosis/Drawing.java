@@ -2,7 +2,6 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
-import io.tempo.core.census.Census;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.StratumMember;
 import io.tempo.core.model.TraceId;
@@ -55,7 +54,7 @@ final class Drawing {
 
     Sample draw(ToIntFunction<Stratum> sizes) throws InterruptedException {
         for (int shrink = 1; ; shrink *= 4) {
-            List<Sample.Drawn> strata = choose(population.census(), sizes, shrink);
+            List<Sample.Drawn> strata = choose(population, sizes, shrink);
             List<StratumMember> members =
                     strata.stream().flatMap(one -> one.members().stream()).toList();
             try {
@@ -74,15 +73,38 @@ final class Drawing {
     }
 
     /** The first members of each stratum; where these are too many, the largest strata give way. */
-    static List<Sample.Drawn> choose(Census census, ToIntFunction<Stratum> sizes, int shrink) {
+    static List<Sample.Drawn> choose(
+            Population population, ToIntFunction<Stratum> sizes, int shrink) {
         List<Sample.Drawn> wanted = new ArrayList<>();
-        census.tallies()
+        population
+                .census()
+                .tallies()
                 .forEach(
                         (stratum, tally) -> {
                             int size = Math.ceilDiv(sizes.applyAsInt(stratum), shrink);
+                            if (stratum.equals(Stratum.TRACES)) {
+                                // A small block copies a larger share, but then without the parts
+                                // in large ones.
+                                double share = population.uniformShare();
+                                size =
+                                        Math.min(
+                                                size,
+                                                (int)
+                                                        tally.members().stream()
+                                                                .takeWhile(
+                                                                        member ->
+                                                                                member.lot()
+                                                                                        <= share)
+                                                                .count());
+                            }
                             if (size > 0 && !tally.members().isEmpty()) {
                                 wanted.add(
-                                        new Sample.Drawn(stratum, tally, tally.members(), 1)
+                                        new Sample.Drawn(
+                                                        stratum,
+                                                        tally,
+                                                        tally.members(),
+                                                        1,
+                                                        population.weight())
                                                 .first(size));
                             }
                         });

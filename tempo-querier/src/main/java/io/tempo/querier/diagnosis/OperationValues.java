@@ -136,12 +136,26 @@ public record OperationValues(
         if (!population.isCounted()) {
             // Only the side's own sample has been tested against its query.
             Set<TraceId> uniform = side.representatives();
-            return Population.membersOf(side.traces()).stream()
-                    .filter(member -> uniform.contains(member.trace()))
-                    .toList();
+            return Population.membersOf(
+                    side.traces().stream()
+                            .filter(one -> uniform.contains(one.trace().traceId()))
+                            .filter(
+                                    one ->
+                                            one.trace().details().calls().stream()
+                                                    .anyMatch(
+                                                            call ->
+                                                                    call.getServiceName()
+                                                                                    .equals(
+                                                                                            entry
+                                                                                                    .service())
+                                                                            && call.getName()
+                                                                                    .equals(
+                                                                                            entry
+                                                                                                    .name())))
+                            .toList());
         }
         List<Sample.Drawn> strata =
-                Drawing.choose(population.census(), population.sizesOf(List.of(entry), TRACES), 1);
+                Drawing.choose(population, population.sizesOf(List.of(entry), TRACES), 1);
         double weight =
                 strata.stream()
                         .flatMapToDouble(one -> one.members().stream().mapToDouble(one::weight))

@@ -28,7 +28,8 @@ import java.util.stream.Stream;
 /**
  * The traces of a selection: their {@link Census}, from which samples are drawn. Usually that is
  * the sum of what the blocks have stored, and counts parts of all traces. Small data is scanned
- * instead, and so is the data for a query that finds too few of the stored members. For one thread.
+ * instead. If a query finds too few of the stored members, a search finds its traces, and a bounded
+ * number of them are counted. For one thread.
  */
 public final class Population {
 
@@ -61,10 +62,32 @@ public final class Population {
      */
     private static final int LEAST_MATCHES = 20;
 
+    /**
+     * Of a rare query. Each trace that is examined costs a page of many columns; the others are
+     * only counted.
+     */
+    private static final int EXAMINED_TRACES = 300;
+
+    private static final int COUNTED_TRACES = 2000;
+
+    /** What a census has counted. */
+    private enum Basis {
+        /** The parts of all traces. */
+        STORED,
+        /** The whole traces of the selection. */
+        SCANNED,
+        /** The whole traces that a search has found, or a uniform sample of them. */
+        FOUND
+    }
+
     private final TraceSource source;
     private final Selection selection;
     private final Census census;
-    private final boolean isScanned;
+    private final Basis basis;
+
+    /** How many traces each one of the census stands for. */
+    private final double weight;
+
     private final Population stored;
     private Population everything;
     private Sample matches;
@@ -73,12 +96,14 @@ public final class Population {
             TraceSource source,
             Selection selection,
             Census census,
-            boolean isScanned,
+            Basis basis,
+            double weight,
             Population stored) {
         this.source = source;
         this.selection = selection;
         this.census = census;
-        this.isScanned = isScanned;
+        this.basis = basis;
+        this.weight = weight;
         this.stored = stored == null ? this : stored;
     }
 
@@ -94,43 +119,78 @@ public final class Population {
                     .forEach(kind -> members.put(kind, MEMBERS.get(kind)));
         }
         Census census = source.census(selection.plan(stepSeconds, members), Optional.empty());
-        return new Population(source, selection.everything(), census, false, null)
+        return new Population(source, selection.everything(), census, Basis.STORED, 1, null)
                 .narrowed(selection);
     }
 
     private Population narrowed(Selection wanted) throws InterruptedException {
-        Population all = new Population(source, wanted, census, false, this);
+        Population all = new Population(source, wanted, census, Basis.STORED, 1, this);
         if (census.tallies().isEmpty()) {
             return all;
         }
         long traces = census.of(Kind.TRACE).values().stream().mapToLong(Tally::count).sum();
-        return source.isSmall(wanted, traces)
-                        || (!wanted.isEverything() && effectiveSize(all.matches()) < LEAST_MATCHES)
-                ? all.scanned()
-                : all;
+        if (source.isSmall(wanted, traces)) {
+            return all.scanned();
+        }
+        return wanted.isEverything() || all.effectiveSize(traces) >= LEAST_MATCHES
+                ? all
+                : all.found();
     }
 
-    /** The size of a uniform sample that is as precise (Kish, 1965). */
-    private static double effectiveSize(Sample sample) {
-        double sum = sample.traces().stream().mapToDouble(WeightedTrace::weight).sum();
-        return sum == 0
-                ? 0
-                : sum
-                        * sum
-                        / sample.traces().stream()
-                                .mapToDouble(one -> one.weight() * one.weight())
-                                .sum();
+    private Population found() throws InterruptedException {
+        List<StratumMember> found =
+                source.isLarge(selection)
+                        ? source.find(selection, COUNTED_TRACES).orElse(null)
+                        : null;
+        if (found == null) {
+            return scanned();
+        }
+        double traces =
+                found.size() < COUNTED_TRACES
+                        ? found.size()
+                        : (COUNTED_TRACES - 1) / found.getLast().lot();
+        List<StratumMember> examined = found.subList(0, Math.min(EXAMINED_TRACES, found.size()));
+        return new Population(
+                source,
+                selection,
+                source.census(census.plan(), selection.query(), examined),
+                Basis.FOUND,
+                Math.max(1, traces / EXAMINED_TRACES),
+                stored);
+    }
+
+    /**
+     * The size of a uniform sample that is as precise as the matches among so many traces (Kish,
+     * 1965).
+     */
+    private double effectiveSize(long traces) throws InterruptedException {
+        List<WeightedTrace> found = matches().traces();
+        double sum = found.stream().mapToDouble(WeightedTrace::weight).sum();
+        double squares = found.stream().mapToDouble(one -> one.weight() * one.weight()).sum();
+        // Failed traces are drawn densely. Many of them say nothing about the others, of which the
+        // draw may just have missed one.
+        double missed =
+                selection.isAboutErrors() || selection.service().isPresent()
+                        ? 0
+                        : (double) traces
+                                / Math.max(
+                                        1,
+                                        matches().of(Kind.TRACE).stream()
+                                                .mapToInt(one -> one.members().size())
+                                                .sum());
+        return sum == 0 ? 0 : sum * sum / (squares + missed * missed);
     }
 
     /** The same traces with an exact census, at a cost that grows with the data. */
     Population scanned() throws InterruptedException {
-        return isScanned
+        return isScanned()
                 ? this
                 : new Population(
                         source,
                         selection,
                         source.census(census.plan(), Optional.of(selection.query())),
-                        true,
+                        Basis.SCANNED,
+                        1,
                         stored);
     }
 
@@ -161,12 +221,25 @@ public final class Population {
 
     /** Whether the census counts whole traces, so that it needs no correction. */
     public boolean isScanned() {
-        return isScanned;
+        return basis != Basis.STORED;
     }
 
-    /** Whether the census has only traces of the selection; if not, a sample tells their share. */
+    /** Whether the query is rare, so that drawing its traces costs less than any scan. */
+    public boolean isRare() {
+        return basis == Basis.FOUND;
+    }
+
+    /** How many traces of the selection each trace of the census stands for. */
+    double weight() {
+        return weight;
+    }
+
+    /**
+     * Whether the census has the traces of the selection and no others; if not, a sample tells
+     * their number.
+     */
     public boolean isCounted() {
-        return isScanned || selection.isEverything();
+        return isScanned() ? weight == 1 : selection.isEverything();
     }
 
     /**
@@ -236,6 +309,17 @@ public final class Population {
                         : sizes.getOrDefault(stratum, 0);
     }
 
+    /** All places have copies of the traces whose lot is at most this. */
+    double uniformShare() {
+        return isScanned()
+                ? 1
+                : census.of(Kind.TRACE).values().stream()
+                        .flatMap(tally -> tally.members().stream())
+                        .mapToDouble(StratumMember::limit)
+                        .min()
+                        .orElse(0);
+    }
+
     /** Whether some traces have a sampling threshold. */
     public boolean isWeighted() {
         return census.tallies().keySet().stream().anyMatch(one -> one.adjustedCount() > 1);
@@ -290,6 +374,15 @@ public final class Population {
                     "There are thousands of different errors, so rare ones may be missing. Choose a"
                             + " shorter time to see all.");
         }
+        if (weight > 1) {
+            warnings.add(
+                    "Of about %s that the query finds, %d were examined, so rare errors may be missing. Choose a shorter time to see all."
+                            .formatted(
+                                    Figures.count(
+                                            Count.of(weight * EXAMINED_TRACES, false).rounded(),
+                                            "trace"),
+                                    EXAMINED_TRACES));
+        }
         if (isWeighted()) {
             warnings.add(
                     "These traces were sampled before they were stored. Counts and shares are"
@@ -301,6 +394,6 @@ public final class Population {
 
     /** Where the members are read: a scan has chosen them without regard to the stored copies. */
     Copies copies() {
-        return isScanned ? Copies.FIRST : Copies.ONLY;
+        return isScanned() ? Copies.FIRST : Copies.ONLY;
     }
 }

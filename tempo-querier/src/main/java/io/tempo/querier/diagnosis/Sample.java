@@ -60,10 +60,19 @@ public record Sample(
         /** Members that were certain to be drawn stand only for themselves, if there are others. */
         private final boolean hasOthers;
 
+        /** As {@link Population#weight}. */
+        private final double factor;
+
         private final double scale;
         private final boolean isComplete;
 
-        Drawn(Stratum stratum, Tally tally, List<StratumMember> members, double limit) {
+        Drawn(
+                Stratum stratum,
+                Tally tally,
+                List<StratumMember> members,
+                double limit,
+                double factor) {
+            this.factor = factor;
             this.stratum = stratum;
             this.tally = tally;
             this.members = members;
@@ -101,23 +110,28 @@ public record Sample(
 
         /** How much of the count each unit of a member stands for. Together they have all of it. */
         public double weight(StratumMember member) {
-            return isCertain(member) || isComplete ? 1 : scale / chance(member);
+            return factor * (isCertain(member) || isComplete ? 1 : scale / chance(member));
         }
 
         /** Whether the members are all that were counted. */
         public boolean isComplete() {
-            return isComplete;
+            return isComplete && factor == 1;
         }
 
         Drawn first(int count) {
             return count >= members.size()
                     ? this
                     : new Drawn(
-                            stratum, tally, members.subList(0, count), members.get(count).lot());
+                            stratum,
+                            tally,
+                            members.subList(0, count),
+                            members.get(count).lot(),
+                            factor);
         }
 
         Drawn where(Predicate<StratumMember> wanted) {
-            return new Drawn(stratum, tally, members.stream().filter(wanted).toList(), limit);
+            return new Drawn(
+                    stratum, tally, members.stream().filter(wanted).toList(), limit, factor);
         }
     }
 

@@ -15,6 +15,7 @@ import io.tempo.core.traceql.TraceQlException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +28,9 @@ import java.util.stream.Stream;
 public record Selection(String query, long startSeconds, long endSeconds) {
 
     private static final String ALL = "{ }";
+
+    private static final Pattern ERROR_FIELD =
+            Pattern.compile("\\(*((span:)?status|(span|trace):outcome|event\\.exception)");
 
     /**
      * The selection of a query as a user wrote it; a blank one selects all traces. Its hints are
@@ -115,8 +119,7 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     /** A {@code service.name} that each of the traces has, if the query says so. */
     Optional<String> service() {
         String field = TraceQl.parseAttribute("resource.service.name").text();
-        return SpanRelations.partFilters(TraceQl.parseAndValidate(query)).stream()
-                .flatMap(filter -> SpanRelations.conditions(filter).stream())
+        return conditions()
                 .flatMap(
                         condition ->
                                 condition
@@ -134,6 +137,18 @@ public record Selection(String query, long startSeconds, long endSeconds) {
                                         ? Stream.of(name)
                                         : Stream.empty())
                 .findFirst();
+    }
+
+    /** Whether the query asks about errors, so that the traces without any matter little. */
+    boolean isAboutErrors() {
+        return conditions()
+                .anyMatch(condition -> ERROR_FIELD.matcher(condition.text()).lookingAt());
+    }
+
+    /** What some span of each trace meets. */
+    private Stream<FieldExpression> conditions() {
+        return SpanRelations.partFilters(TraceQl.parseAndValidate(query)).stream()
+                .flatMap(filter -> SpanRelations.conditions(filter).stream());
     }
 
     /** Its first and last nanosecond. */

@@ -39,6 +39,8 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     /** So much is scanned in a fraction of a second. */
     private static final long SMALL_BYTES = 32 << 20;
 
+    private static final int LARGE_FACTOR = 4;
+
     /** Stands in for the size of the recent data of other processes. */
     private static final long LEAST_TRACE_BYTES = 600;
 
@@ -57,6 +59,37 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     boolean isSmall(Selection range, long traces) throws InterruptedException {
         return Math.max(LEAST_TRACE_BYTES * traces, queries.storedBytes(range.nanos()))
                 <= smallBytes;
+    }
+
+    /** Whether the time of a selection has too much data to join all its split traces. */
+    boolean isLarge(Selection range) throws InterruptedException {
+        return queries.storedBytes(range.nanos()) > LARGE_FACTOR * smallBytes;
+    }
+
+    /**
+     * Up to so many traces of a selection, by ascending lot; empty if its query relates spans, so
+     * that no part of a trace tells.
+     */
+    Optional<List<StratumMember>> find(Selection selection, int limit) throws InterruptedException {
+        SearchTask task = task(new Search(selection.withHints("order=\"random\""), limit, 1));
+        if (task.needsWholeTraces()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                queries.positions(task).stream()
+                        .map(
+                                one ->
+                                        new StratumMember(
+                                                one.traceId(),
+                                                0,
+                                                Figures.unixMillis(one.startNanos()) / 1000))
+                        .toList());
+    }
+
+    /** Takes the census of those of some traces that a query finds. */
+    Census census(CensusPlan plan, String query, Collection<StratumMember> traces)
+            throws InterruptedException {
+        return queries.census(new CensusTask(plan, Optional.of(query)), traces);
     }
 
     /** Takes a census, as {@link CensusTask} does. */

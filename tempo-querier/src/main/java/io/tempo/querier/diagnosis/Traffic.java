@@ -7,7 +7,6 @@ import static java.util.stream.Collectors.toCollection;
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
-import io.tempo.core.census.StratumMember;
 import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceOrder;
@@ -49,14 +48,7 @@ final class Traffic {
     private Traffic(Population population, Optional<Calibration> counts, List<WeightedTrace> all) {
         this.population = population;
         this.counts = counts;
-        this.uniformShare =
-                population.isScanned()
-                        ? 1
-                        : population.census().of(Kind.TRACE).values().stream()
-                                .flatMap(tally -> tally.members().stream())
-                                .mapToDouble(StratumMember::limit)
-                                .min()
-                                .orElse(0);
+        this.uniformShare = population.uniformShare();
         this.all = all;
         Predicate<WeightedTrace> isRest = isRest(all);
         Map<Boolean, List<WeightedTrace>> settled =

@@ -9,6 +9,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.Place;
 import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.Job;
@@ -84,9 +85,20 @@ public final class PageQueries {
 
     /** Takes a census. */
     public Census census(CensusTask task) throws InterruptedException {
+        return census(
+                task, task.needsWholeTraces() ? scansAndJoins(task) : oneJobForEachPlace(task));
+    }
+
+    /** Takes the census of some traces, each joined from its parts. */
+    public Census census(CensusTask task, Collection<StratumMember> traces)
+            throws InterruptedException {
+        return census(task, joins(task, traces, TraceSubset.Copies.FIRST));
+    }
+
+    private Census census(CensusTask task, List<PlannedJob> jobs) throws InterruptedException {
         Census all = new Census(task.plan());
         session.run(
-                task.needsWholeTraces() ? scansAndJoins(task) : oneJobForEachPlace(task),
+                jobs,
                 new Merger() {
                     @Override
                     public void merge(PlannedJob job, JobResult result) {
@@ -129,6 +141,25 @@ public final class PageQueries {
                                         0))
                 .sorted(PlannedJob.NEWEST_FIRST)
                 .toList();
+    }
+
+    /**
+     * The first traces of which a part matches, without reading what a list would show of them.
+     *
+     * @param search needs no whole traces
+     */
+    public List<TracePosition> positions(SearchTask search) throws InterruptedException {
+        SearchTask task = search.withPositionsFrom(1);
+        TopTraces top =
+                new TopTraces(task.order(), task.limits().traces(), () -> 0, Long.MAX_VALUE);
+        session.runInOrder(
+                session.newestFirst(
+                        task, session.select(task), session.config().search().targetBytesPerJob()),
+                (_, result) ->
+                        task.answerOf(result)
+                                .traces()
+                                .forEach(match -> top.add(TraceMatch.at(TracePosition.of(match)))));
+        return top.results().stream().map(TracePosition::of).toList();
     }
 
     /** Those of some traces that a search finds, each joined from its parts. */

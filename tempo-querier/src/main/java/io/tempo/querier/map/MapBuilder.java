@@ -48,7 +48,8 @@ public final class MapBuilder {
     /** Adds the services with their requests, and all their calls. */
     public void addCalls(Instant now) throws InterruptedException {
         Population population = source.population();
-        List<CallGroup> calls = population.isCounted() ? count() : estimate(population);
+        List<CallGroup> calls =
+                population.isCounted() && !population.isRare() ? count() : estimate(population);
         if (population.isCounted() && !population.isScanned()) {
             calls = SampledCalls.ofSplitCalls(population).correct(calls);
         }
@@ -86,9 +87,11 @@ public final class MapBuilder {
                                                 .reduce(Count.NONE, Count::plus)
                                                 .rounded(),
                                         byFailure.getOrDefault(true, Count.NONE).rounded()));
-        warnings.add(
-                "The query finds many traces, so the figures are estimated from a sample, and rare"
-                        + " connections without failures may be missing");
+        if (!population.isCounted()) {
+            warnings.add(
+                    "The query finds many traces, so the figures are estimated from a sample, and"
+                        + " rare connections without failures may be missing");
+        }
         return calls;
     }
 

@@ -178,6 +178,51 @@ class StoredCensusProperties {
         assertThat(changes.current().storedTraces()).isEqualTo(USUAL);
     }
 
+    @Example
+    void aRareQueryExaminesABoundedNumberOfItsTraces() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(NOW, 40_000, server("web", 1))
+                        .add(NOW, 350, order("", "", "").with("coupon", "spring"))
+                        .add(NOW, 150, order("sold out", "", "").with("coupon", "spring"))
+                        .add(NOW, 10, order("", "", "").with("coupon", "winter"))
+                        .add(NOW, 110, order("", "no model", "").with("coupon", "winter"));
+        source.inBlocks(
+                one ->
+                        KeyValues.text(one.getResource().getAttributesList(), "service.name")
+                                        .length()
+                                % 2);
+        Selection spring =
+                Selection.of(
+                        "{ span.coupon = \"spring\" }", RANGE.startSeconds(), RANGE.endSeconds());
+        Selection winter =
+                Selection.of(
+                        "{ span.coupon = \"winter\" }", RANGE.startSeconds(), RANGE.endSeconds());
+
+        RequestReport many = source.ask(traces -> Requests.count(traces, spring, 10));
+        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, spring, 10));
+        RequestReport few = source.ask(traces -> Requests.count(traces, winter, 10));
+
+        assertThat(many.requests()).isEqualTo(500);
+        assertThat(many.estimated()).contains("requests", "failedRequests");
+        assertThat(many.failedRequests())
+                .isCloseTo(150, withinPercentage(25))
+                .isEqualTo(errors.failedRequests());
+        assertThat(errors.warnings()).singleElement().asString().startsWith("Of about 500 traces");
+        assertThat(map(source, spring).edges())
+                .hasSize(3)
+                .allSatisfy(
+                        edge -> {
+                            assertThat(edge.calls()).isEqualTo(500);
+                            assertThat(edge.estimated()).isTrue();
+                        });
+        assertThat(few.requests()).isEqualTo(120);
+        assertThat(few.estimated()).isEmpty();
+        assertThat(map(source, winter).edges())
+                .extracting(ServiceMap.Edge::calls, ServiceMap.Edge::estimated)
+                .containsOnly(tuple(120L, false));
+    }
+
     private static ServiceMap map(SpanSource source, Selection selection) throws Exception {
         return source.ask(
                 traces -> {

@@ -34,6 +34,11 @@ record LivePlace(LivePart part) implements Place {
     }
 
     @Override
+    public Fetched fetch(TraceIds ids, ReadGate gate) {
+        return () -> parts(ids, gate);
+    }
+
+    @Override
     public Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException {
         RecentPart now = part.readable();
         if (!(now instanceof LivePart live)) {

@@ -23,7 +23,8 @@ public interface PartSource {
     Optional<List<TraceTable>> parts(TraceIds ids, ReadGate gate) throws IOException;
 
     /**
-     * The first half of {@link #parts}, which waits for object storage. Many places do that at a time, on threads that ingest uses too, so they leave what takes computing to the second half.
+     * The first half of {@link #parts}, which waits for object storage. Many places do that at a
+     * time, on threads that ingest uses too, so they leave what takes computing to the second half.
      */
     default Fetched fetch(TraceIds ids, ReadGate gate) throws IOException {
         Optional<List<TraceTable>> parts = parts(ids, gate);

@@ -82,7 +82,9 @@ public final class CensusTaker {
 
     private static final int CACHE_BITS = 12;
 
-    /** In an outage, the columns of all failed traces would take as much memory as the table again. */
+    /**
+     * In an outage, the columns of all failed traces would take as much memory as the table again.
+     */
     private static final int JUDGED_AT_A_TIME = 4096;
 
     private final Census census;
@@ -177,7 +179,9 @@ public final class CensusTaker {
         }
         int[] judged = withErrors.build().toArray();
         for (int from = 0; from < judged.length; from += JUDGED_AT_A_TIME) {
-            addErrors(Arrays.copyOfRange(judged, from, Math.min(judged.length, from + JUDGED_AT_A_TIME)));
+            addErrors(
+                    Arrays.copyOfRange(
+                            judged, from, Math.min(judged.length, from + JUDGED_AT_A_TIME)));
         }
         if (judges && Arrays.stream(traceOutcomes).allMatch(Objects::nonNull)) {
             TraceOutcomes.offer(table, traceOutcomes);
@@ -288,7 +292,7 @@ public final class CensusTaker {
     }
 
     private void addErrors(int[] traces) {
-        
+
         TraceTable selected = table.select(traces);
         selected.readAhead(DetailsReader.COLUMNS);
         DetailsReader reader = new DetailsReader(selected, DetailsHint.ERRORS);

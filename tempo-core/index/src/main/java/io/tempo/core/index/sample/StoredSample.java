@@ -50,7 +50,8 @@ public final class StoredSample implements Weighed {
         SpanColumns decode() throws IOException;
     }
 
-    private StoredSample(Census census, List<IndexPage> pages, TraceIds members, List<Copy> copies) {
+    private StoredSample(
+            Census census, List<IndexPage> pages, TraceIds members, List<Copy> copies) {
         this.census = census;
         this.pages = pages;
         this.members = members;
