@@ -1,4 +1,4 @@
-# One process for each component, all with this file; -target selects the component: docs/deployment.md
+# One process for each component, all with this file; -target selects the component: docs/kafka.md
 #
 #   java -jar tempo.jar -target=querier -config.file=config/distributed.yaml -config.expand-env
 #
