@@ -169,14 +169,15 @@ final class SplitOrders {
                 .isCloseTo((double) failed / (VISITS + ORDERS), withinPercentage(2));
         assertThat(changes.path("findings"))
                 .filteredOn(finding -> finding.path("kind").asText().equals("errors"))
+                .extracting(finding -> finding.path("service").asText())
+                .containsExactly("stock");
+        assertThat(changes.path("tree"))
+                .filteredOn(node -> node.path("operation").asText().equals("POST /order"))
                 .singleElement()
                 .satisfies(
-                        finding -> {
-                            assertThat(finding.path("service").asText()).isEqualTo("stock");
-                            // An estimate, which depends on where the blocks were cut.
-                            assertThat(finding.path("after").asDouble())
-                                    .isCloseTo((double) failed / ORDERS, withinPercentage(15));
-                        });
+                        root ->
+                                assertThat(root.at("/current/errorShare").asDouble())
+                                        .isCloseTo((double) failed / ORDERS, withinPercentage(2)));
     }
 
     private JsonNode page(TempoClient frontend, String name)
