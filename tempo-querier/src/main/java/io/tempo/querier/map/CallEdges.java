@@ -82,12 +82,13 @@ final class CallEdges {
             throws InterruptedException {
         Set<Ends> stopped = new HashSet<>();
         for (Outage outage : Outage.ongoingIn(source.population(), nowSeconds - ARRIVING_SECONDS)) {
+            // A metrics query leaves out the first instant of its range.
             List<CallGroup> since =
                     CallGroup.find(
                                     source,
                                     new Selection(
                                             traces.query(),
-                                            outage.startSeconds(),
+                                            outage.startSeconds() - 1,
                                             traces.endSeconds()))
                             .stream()
                             .filter(group -> group.caller().equals(outage.service()))

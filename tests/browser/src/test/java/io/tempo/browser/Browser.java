@@ -67,10 +67,11 @@ final class Browser implements AutoCloseable {
     /** Counts the requests of a page; runs before its own scripts. */
     private static final String COUNT_REQUESTS =
             """
-            window.requests = { started: 0, ended: 0, addresses: [] };
+            window.requests = { started: 0, ended: 0, texts: [] };
             window.fetch = (fetch => (...request) => {
               requests.started++;
-              requests.addresses.push(String(request[0]));
+              const body = request[1]?.body;
+              requests.texts.push(request[0] + (ArrayBuffer.isView(body) ? new TextDecoder().decode(body) : ''));
               return fetch(...request).finally(() => requests.ended++);
             })(window.fetch);
             """;
@@ -228,10 +229,11 @@ final class Browser implements AutoCloseable {
     }
 
     /**
-     * Waits until the page has sent a request whose address has a text; it need not be answered.
+     * Waits until the page has sent a request whose address or body has a text; it need not be
+     * answered.
      */
     void awaitRequest(String text) {
-        String script = "return requests.addresses.some(one => one.includes(arguments[0]))";
+        String script = "return requests.texts.some(one => one.includes(arguments[0]))";
         new WebDriverWait(driver, HANGS, Duration.ofMillis(50))
                 .withMessage(() -> "no request for " + text)
                 .until(d -> (Boolean) driver.executeScript(script, text));

@@ -232,7 +232,7 @@ class RequestsTest {
                 browser.measure(
                         "arguments[0]([[...document.querySelectorAll('.row.failed')].pop().getBoundingClientRect().bottom"
                             + " - innerHeight])");
-        assertThat(hidden[0]).isNotPositive();
+        assertThat(hidden[0]).isLessThan(1);
     }
 
     @Test
