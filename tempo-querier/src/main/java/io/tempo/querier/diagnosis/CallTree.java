@@ -123,9 +123,7 @@ final class CallTree {
     private void add(CallNode.Side side, Traffic traffic) {
         Set<TraceId> representatives = traffic.representatives();
         Predicate<WeightedTrace> isRepresentative =
-                one ->
-                        representatives.contains(one.trace().traceId())
-                                && !(traffic.mayLackParts(one) && lacksCallee(one));
+                one -> representatives.contains(one.trace().traceId());
         for (WeightedTrace request : traffic.traces()) {
             // A lone call that is usually answered is a request to a service that is down.
             if (requested.isEmpty() || requested.contains(request.root())) {
@@ -133,18 +131,6 @@ final class CallTree {
             }
         }
         traffic.rests().forEach(rest -> add(restRoots, side, rest, isRepresentative.test(rest)));
-    }
-
-    /**
-     * Whether a call that succeeded has no answer, although other traces have one for such calls.
-     */
-    private boolean lacksCallee(WeightedTrace request) {
-        return request.trace().details().calls().stream()
-                .anyMatch(
-                        call ->
-                                call.getCallee().isEmpty()
-                                        && call.getFailed() == 0
-                                        && operationOf(call).isEdge());
     }
 
     private static boolean isNoise(WeightedTrace request) {

@@ -5,11 +5,13 @@ import static java.util.stream.Collectors.partitioningBy;
 import static java.util.stream.Collectors.toCollection;
 
 import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.cause.Outcome;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceOrder;
+import io.tempo.core.tempopb.TraceCall;
 
 import java.util.Collection;
 import java.util.HashSet;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -95,9 +98,55 @@ final class Traffic {
                         .traces();
         Optional<Calibration> counts =
                 population.isCounted()
-                        ? Optional.of(new Calibration(drawn, population.census()))
+                        ? Optional.of(
+                                new Calibration(
+                                        withoutPartial(drawn, population.uniformShare()),
+                                        population.census()))
                         : Optional.empty();
         return new Traffic(population, counts, counts.map(Calibration::traces).orElse(drawn));
+    }
+
+    /**
+     * Leaves out the partial traces without errors, if whole ones of the same root can take their
+     * weight.
+     */
+    private static List<WeightedTrace> withoutPartial(
+            List<WeightedTrace> drawn, double uniformShare) {
+        Predicate<WeightedTrace> isPartial = lacksCallee(drawn, uniformShare);
+        Predicate<WeightedTrace> isOk = one -> one.outcome() == Outcome.NO_ERRORS;
+        Set<Operation> whole =
+                drawn.stream()
+                        .filter(isOk.and(isPartial.negate()))
+                        .map(WeightedTrace::root)
+                        .collect(toCollection(HashSet::new));
+        return drawn.stream()
+                .filter(isOk.and(isPartial).and(one -> whole.contains(one.root())).negate())
+                .toList();
+    }
+
+    /**
+     * Tells the traces whose callee is probably in a block that has not copied it: a call succeeded
+     * without an answer, although other traces have one for such calls.
+     */
+    private static Predicate<WeightedTrace> lacksCallee(
+            List<WeightedTrace> drawn, double uniformShare) {
+        Function<TraceCall, Operation> operation =
+                call -> new Operation(call.getServiceName(), call.getName(), call.getPeer(), false);
+        Set<Operation> answered =
+                drawn.stream()
+                        .flatMap(one -> one.trace().details().calls().stream())
+                        .filter(call -> !call.getCallee().isEmpty())
+                        .map(operation)
+                        .collect(toCollection(HashSet::new));
+        return one ->
+                TraceOrder.shareUpTo(one.trace().traceId()) > uniformShare
+                        && one.trace().details().calls().stream()
+                                .anyMatch(
+                                        call ->
+                                                call.getCallee().isEmpty()
+                                                        && call.getFailed() == 0
+                                                        && answered.contains(
+                                                                operation.apply(call)));
     }
 
     private Predicate<WeightedTrace> isRest(List<WeightedTrace> drawn) {
@@ -158,7 +207,7 @@ final class Traffic {
      * Whether a trace was joined only from copies, and is not among those of which all blocks have
      * one.
      */
-    boolean mayLackParts(WeightedTrace one) {
+    private boolean mayLackParts(WeightedTrace one) {
         return TraceOrder.shareUpTo(one.trace().traceId()) > uniformShare;
     }
 
@@ -176,8 +225,8 @@ final class Traffic {
     }
 
     /**
-     * A uniform sample of each root operation, for tests that cannot weigh. Traces that are lighter
-     * than its usual request are thinned out in proportion.
+     * A uniform sample of the whole traces of each root operation, for tests that cannot weigh.
+     * Traces that are lighter than its usual request are thinned out in proportion.
      */
     Set<TraceId> representatives() {
         Set<TraceId> kept = new HashSet<>();
@@ -195,6 +244,9 @@ final class Traffic {
                 }
             }
         }
+        all.stream()
+                .filter(lacksCallee(all, uniformShare))
+                .forEach(one -> kept.remove(one.trace().traceId()));
         return kept;
     }
 }

@@ -90,7 +90,7 @@ public final class MapBuilder {
         if (!population.isCounted()) {
             warnings.add(
                     "The query finds many traces, so the figures are estimated from a sample, and"
-                        + " rare connections without failures may be missing");
+                            + " rare connections without failures may be missing");
         }
         return calls;
     }

@@ -223,6 +223,42 @@ class StoredCensusProperties {
                 .containsOnly(tuple(120L, false));
     }
 
+    @Example
+    void aCalleeInALargerBlockIsCalledAsOftenAsOnTheMap() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, FREQUENT, order("", "", ""))
+                        .add(NOW, 9 * FREQUENT, order("", "", ""))
+                        .add(NOW, FREQUENT, order("sold out", "", ""))
+                        .add(NOW, 15_000, server("cdn", 1));
+        Random random = new Random(1);
+        source.inBlocks(
+                one ->
+                        switch (KeyValues.text(
+                                one.getResource().getAttributesList(), "service.name")) {
+                            case "cdn" -> 0;
+                            case "stock" -> 2 * random.nextInt(2);
+                            default -> 1;
+                        });
+        ChangeReport changes =
+                source.ask(
+                        traces ->
+                                Changes.between(
+                                        traces,
+                                        RANGE,
+                                        Selection.of("", BEFORE - 1, BEFORE + 98),
+                                        false));
+        assertThat(changes.tree())
+                .filteredOn(node -> node.service().equals("stock"))
+                .singleElement()
+                .satisfies(
+                        stock -> {
+                            assertThat(stock.current().calls()).isCloseTo(1, withinPercentage(2));
+                            assertThat(stock.current().errorShare())
+                                    .isCloseTo(0.1, withinPercentage(2));
+                        });
+    }
+
     private static ServiceMap map(SpanSource source, Selection selection) throws Exception {
         return source.ask(
                 traces -> {

@@ -127,6 +127,10 @@ public final class DetailsReader {
     private TraceCause describe(SpanTree tree, Cause cause, int span, boolean withChain) {
         SpanError own = SpanError.of(tree, texts, span);
         TraceCause.Builder error = own.toProto(hint == DetailsHint.ERRORS);
+        error.setLacksCallee(
+                hint != DetailsHint.CAUSE
+                        && tree.isOutgoing(span)
+                        && tree.children(span).length == 0);
         List<SpanError> above = cause.above(span);
         if (!own.hasText()) {
             ErrorChain.reasonFor(own, above, texts)

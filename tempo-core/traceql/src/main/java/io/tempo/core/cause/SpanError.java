@@ -291,8 +291,7 @@ final class SpanError {
             error.setMessageField(message.field())
                     .setFilter(filter(outgoing ? texts.host(span) : Value.ABSENT))
                     .setStartTimeUnixNano(tree.start(span))
-                    .setEndTimeUnixNano(tree.end(span))
-                    .setLacksCallee(outgoing && tree.children(span).length == 0);
+                    .setEndTimeUnixNano(tree.end(span));
         }
         return error;
     }
