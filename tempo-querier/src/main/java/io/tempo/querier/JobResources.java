@@ -23,7 +23,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
 
     private final JobControl control;
     private final QueryAccount query;
-    private final Processors processors;
+    private final CpuSlots processors;
     private final Reservation memory;
 
     private Purpose purpose = Purpose.FETCH;
@@ -37,7 +37,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
     private boolean hasProcessor;
     private long computingSinceNanos;
 
-    JobResources(JobControl control, QueryAccount query, Processors processors) {
+    JobResources(JobControl control, QueryAccount query, CpuSlots processors) {
         this.control = control;
         this.query = query;
         this.processors = processors;

@@ -32,7 +32,7 @@ final class JoinedScan implements TraceBatches.Visitor {
     private final JobResources job;
     private final List<TraceBatches.Share> shares;
     private final SearchStats stats;
-    private final Unreadable unreadable;
+    private final ReadErrors unreadable;
     private final List<MatchingTraces> partFilters;
 
     JoinedScan(
@@ -41,7 +41,7 @@ final class JoinedScan implements TraceBatches.Visitor {
             JobResources job,
             List<TraceBatches.Share> shares,
             SearchStats stats,
-            Unreadable unreadable) {
+            ReadErrors unreadable) {
         this.task = task;
         this.visitor = visitor;
         this.job = job;

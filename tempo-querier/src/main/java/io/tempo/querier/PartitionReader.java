@@ -129,7 +129,7 @@ public final class PartitionReader {
             }
             case Task.OfTables<?> tables -> visit(job, tables, views.parts(), views, control);
             case Task.OfParts<?> parts ->
-                    new PartsRun(control, new Unreadable()).ofRecent(parts, views.parts(), job.subset().copies());
+                    new PartsRun(control, new ReadErrors()).ofRecent(parts, views.parts(), job.subset().copies());
             case Task.OfTraces<?> traces ->
                     TraceRun.of(traces, control, scheduler, run -> views.parts().forEach(run::visit));
         };

@@ -42,9 +42,9 @@ final class PartsRun {
 
     private final long began = System.nanoTime();
     private final JobResources job;
-    private final Unreadable unreadable;
+    private final ReadErrors unreadable;
 
-    PartsRun(JobResources job, Unreadable unreadable) {
+    PartsRun(JobResources job, ReadErrors unreadable) {
         this.job = job;
         this.unreadable = unreadable;
     }

@@ -90,7 +90,7 @@ public final class Querier implements JobRunner {
                             scheduler,
                             run -> visit(run, job.scope(), running));
             case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
-                Unreadable unreadable = new Unreadable();
+                ReadErrors unreadable = new ReadErrors();
                 PartsRun run = new PartsRun(running, unreadable);
                 yield task.equals(Task.FindSplit.PARTS)
                         ? run.findParts(places(all, running, unreadable), tracesOf(all))
@@ -114,7 +114,7 @@ public final class Querier implements JobRunner {
         return new Scope.Places(places.recent(), run.lookUp(store, places.blocks()));
     }
 
-    private List<Place> places(Scope.Shares all, JobControl control, Unreadable unreadable) {
+    private List<Place> places(Scope.Shares all, JobControl control, ReadErrors unreadable) {
         return all.shares().stream().map(share -> place(share, control, unreadable)).toList();
     }
 
@@ -144,7 +144,7 @@ public final class Querier implements JobRunner {
                 : place(share, control, run.unreadable());
     }
 
-    private Place place(PlaceShare share, JobControl control, Unreadable unreadable) {
+    private Place place(PlaceShare share, JobControl control, ReadErrors unreadable) {
         return switch (share.place()) {
             case Scope.Live live -> Place.of(live.part());
             case Scope.LocalBlock local -> Place.of(local.part());

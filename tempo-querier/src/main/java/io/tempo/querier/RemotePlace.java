@@ -33,7 +33,7 @@ record RemotePlace(
         TraceSubset.Copies copies,
         JobRunner liveStores,
         JobControl control,
-        Unreadable unreadable)
+        ReadErrors unreadable)
         implements Place {
     @Override
     public Bounds times() {

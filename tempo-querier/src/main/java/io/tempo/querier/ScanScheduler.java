@@ -34,7 +34,7 @@ public final class ScanScheduler {
     private static final long PART_BYTES = 40 << 20;
 
     private final MemoryPool pool;
-    private final Processors processors;
+    private final CpuSlots processors;
     private final DecodedTraces traces;
     private final LocalSeries localSeries;
     private final long partBytes;
@@ -52,7 +52,7 @@ public final class ScanScheduler {
     /** Likewise; tables are scanned in parts of about so many heap bytes. */
     public ScanScheduler(MemoryPool pool, int processors, long partBytes) {
         this.pool = pool;
-        this.processors = new Processors(processors);
+        this.processors = new CpuSlots(processors);
         this.partBytes = partBytes;
         this.traces = new DecodedTraces(pool);
         this.localSeries = new LocalSeries(pool);

@@ -62,7 +62,7 @@ final class TableRun {
     private final JobResources job;
     private final ScanScheduler scheduler;
     private final SearchStats stats = new SearchStats();
-    private final Unreadable unreadable = new Unreadable();
+    private final ReadErrors unreadable = new ReadErrors();
     private final Map<String, Integer> steps = new HashMap<>();
     private int tables;
 
@@ -425,7 +425,7 @@ return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
     }
 
     /** What could not be read. */
-    Unreadable unreadable() {
+    ReadErrors unreadable() {
         return unreadable;
     }
 

@@ -44,7 +44,7 @@ final class TraceRun {
     private final List<TracePlace> places = new ArrayList<>();
     private final TraceCombiner spans;
     private final TraceOutline outline = new TraceOutline();
-    private final Unreadable unreadable = new Unreadable();
+    private final ReadErrors unreadable = new ReadErrors();
     private boolean isFiltered;
 
     /** Where spans begin that were left out of a place's {@link SpanPage}. */

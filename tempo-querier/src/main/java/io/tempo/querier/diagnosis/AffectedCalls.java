@@ -122,7 +122,7 @@ final class AffectedCalls {
         int from = (int) Arrays.stream(calls, 0, now).takeWhile(count -> count == 0).count();
         int to = Math.ceilDiv(from + now, 2);
         double hitBefore = Arrays.stream(hit, from, to).sum();
-        return hitBefore >= RankTest.MIN_VALUES
+        return hitBefore >= RankScore.MIN_VALUES
                 && hit[now] * Arrays.stream(calls, from, to).sum()
                         < MIN_GROWTH * hitBefore * calls[now];
     }

@@ -37,13 +37,13 @@ final class CallChange {
         // A proxy has a call for each backend, above the routes.
         boolean isRoute =
                 node.namesRequest() || node.children().stream().anyMatch(CallNode::namesRequest);
-        return !node.isRoot() && !isRoute && node.parent().isOnBothSides(RankTest.MIN_VALUES);
+        return !node.isRoot() && !isRoute && node.parent().isOnBothSides(RankScore.MIN_VALUES);
     }
 
     /** For nodes whose parents have one operation, too. */
     static Optional<Difference> of(OperationNodes operation) {
         OperationNodes nodes = operation.where(CallChange::isComparable);
-        RankTest test = new RankTest();
+        RankScore test = new RankScore();
         double expectedCalls = 0;
         double calls = 0;
         double addedMillis = 0;
@@ -62,7 +62,7 @@ final class CallChange {
             requests += current.length;
         }
         double added = calls - expectedCalls;
-        if (!RankTest.hasEnoughEvents(Math.abs(added), requests)
+        if (!RankScore.hasEnoughEvents(Math.abs(added), requests)
                 || !test.confirms(added, nodes.tests())
                 || Math.abs(added) < MIN_CALLS * requests
                 || !Figures.differ(expectedCalls, calls, MIN_FACTOR)) {

@@ -73,7 +73,7 @@ final class Differences {
             OperationNodes nodes, TimeChange.Measure measure) {
         Collection<List<CallNode>> byParent =
                 nodes.nodes().stream()
-                        .filter(node -> node.isOnBothSides(RankTest.MIN_EVENTS))
+                        .filter(node -> node.isOnBothSides(RankScore.MIN_EVENTS))
                         .collect(groupingBy(Differences::withParent, LinkedHashMap::new, toList()))
                         .values();
         if (byParent.size() < 2) {

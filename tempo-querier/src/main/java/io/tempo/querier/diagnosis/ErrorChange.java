@@ -40,7 +40,7 @@ final class ErrorChange {
                 operation.where(
                         node ->
                                 !node.allVisits(CURRENT).isEmpty()
-                                        && (node.root().isOnBothSides(RankTest.MIN_VALUES)
+                                        && (node.root().isOnBothSides(RankScore.MIN_VALUES)
                                                 || isNewAndFails(node)));
         double before = share(nodes, BASELINE, Visit::isOrigin);
         double after = share(nodes, CURRENT, Visit::isOrigin);
@@ -65,7 +65,7 @@ final class ErrorChange {
         boolean hasBoth =
                 more
                         && Math.min(unrefused.size(), changed.size() - unrefused.size())
-                                >= RankTest.MIN_EVENTS;
+                                >= RankScore.MIN_EVENTS;
         Optional<Visit> example = Visit.typical(hasBoth ? unrefused : changed);
         boolean isNew =
                 nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());
@@ -108,10 +108,10 @@ final class ErrorChange {
 
     /** The failures of a request that the baseline hardly has cannot be tested, but are news. */
     private static boolean isNewAndFails(CallNode node) {
-        return node.root().allVisits(BASELINE).size() < RankTest.MIN_VALUES
+        return node.root().allVisits(BASELINE).size() < RankScore.MIN_VALUES
                 && node.allVisits(BASELINE).stream().noneMatch(Visit::isOrigin)
                 && node.allVisits(CURRENT).stream().filter(Visit::isCause).count()
-                        >= RankTest.MIN_EVENTS;
+                        >= RankScore.MIN_EVENTS;
     }
 
     private static boolean isConfirmed(
@@ -119,7 +119,7 @@ final class ErrorChange {
         if (more && nodes.nodes().stream().anyMatch(ErrorChange::isNewAndFails)) {
             return true;
         }
-        RankTest test = new RankTest();
+        RankScore test = new RankScore();
         for (CallNode node : nodes.nodes()) {
             // A new call has no baseline of its own, and a rare one may be known only by its
             // failures: compare all requests of its root.
@@ -136,7 +136,7 @@ final class ErrorChange {
                     baseline.share());
         }
         long events = visits(nodes, more ? CURRENT : BASELINE).filter(Visit::isOrigin).count();
-        return RankTest.hasEnoughEvents((double) events, (int) visits(nodes, CURRENT).count())
+        return RankScore.hasEnoughEvents((double) events, (int) visits(nodes, CURRENT).count())
                 && (test.confirms(more ? 1 : -1, nodes.tests())
                         || (more && outgrowsTraffic(nodes, traffic)));
     }
@@ -149,11 +149,11 @@ final class ErrorChange {
             OperationNodes nodes, ToDoubleFunction<Operation> traffic) {
         double exposure = traffic.applyAsDouble(nodes.first().operation());
         return exposure > 0
-                && RankTest.growth(
+                && RankScore.growth(
                                 storedErrors(nodes, CURRENT),
                                 storedErrors(nodes, BASELINE),
                                 exposure)
-                        >= RankTest.significant(nodes.tests());
+                        >= RankScore.significant(nodes.tests());
     }
 
     /** The weights of the errors add up to their counts. */

@@ -116,8 +116,8 @@ final class ErrorTimeline {
         double stored = Arrays.stream(counts).sum();
         double traffic = since / (quiet + earlierRequests);
         return stored >= MIN_GROWTH * traffic * earlier
-                        && stored >= RankTest.MIN_EVENTS
-                        && RankTest.growth(stored, earlier, traffic) >= RankTest.significant(1)
+                        && stored >= RankScore.MIN_EVENTS
+                        && RankScore.growth(stored, earlier, traffic) >= RankScore.significant(1)
                 ? "growing"
                 : "";
     }

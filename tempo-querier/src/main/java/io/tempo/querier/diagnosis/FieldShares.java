@@ -142,7 +142,7 @@ final class FieldShares {
         return count(place, value).traces() >= MIN_REQUESTS
                 && others.traces.containsKey(place)
                 && share(place, value) - others.share(place, value) >= MIN_EXCESS
-                && new RankTest()
+                && new RankScore()
                         .addShares(
                                 traces.get(place).effectiveSize(),
                                 share(place, value),

@@ -40,7 +40,7 @@ final class RequestRates {
                             / (then * share(earlier, root, BASELINE, baseline));
             double before = root.totalRequests(BASELINE) / then;
             double after = root.totalRequests(CURRENT) / now;
-            if (Math.abs(RankTest.growth(later, earlier, exposure)) >= SIGNIFICANT
+            if (Math.abs(RankScore.growth(later, earlier, exposure)) >= SIGNIFICANT
                     && Figures.differ(before, after, MIN_FACTOR)) {
                 found.add(
                         new Difference(

@@ -44,8 +44,8 @@ final class TimeChange {
     private final Measure measure;
     private final boolean needsProof;
     private final double before;
-    private final RankTest ranks = new RankTest();
-    private final RatioTest ratios = new RatioTest();
+    private final RankScore ranks = new RankScore();
+    private final RatioScore ratios = new RatioScore();
 
     private TimeChange(OperationNodes nodes, Measure measure, boolean needsProof) {
         this.measure = measure;
@@ -110,7 +110,7 @@ final class TimeChange {
     }
 
     private Optional<Difference> ofSlowCalls() {
-        RankTest test = new RankTest();
+        RankScore test = new RankScore();
         List<Visit> slow = new ArrayList<>();
         double expected = 0;
         for (CallNode node : nodes.nodes()) {
@@ -139,7 +139,7 @@ final class TimeChange {
     }
 
     /** Ranks alone cannot confirm a change of a few calls, however large it is. */
-    private boolean isConfirmed(RankTest test, double direction) {
+    private boolean isConfirmed(RankScore test, double direction) {
         return test.confirms(direction, nodes.tests())
                 || (test.suggests(direction)
                         && (!needsProof || ratios.confirms(direction, nodes.tests())));

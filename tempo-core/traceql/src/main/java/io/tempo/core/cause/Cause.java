@@ -2,7 +2,7 @@ package io.tempo.core.cause;
 
 import static io.tempo.core.cause.SpanTree.NONE;
 
-import io.tempo.core.cause.Propagation.Failure;
+import io.tempo.core.cause.ErrorPropagation.Failure;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.ArrayList;
@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 
 /**
  * Finds the {@link Outcome} of a request, and the span that made it fail. A request failed if an
- * error {@linkplain Propagation reached} its root, or else the consumer of one of its messages. A
- * span in which an error began is an <em>origin</em>; the cause is one of these.
+ * error {@linkplain ErrorPropagation reached} its root, or else the consumer of one of its
+ * messages. A span in which an error began is an <em>origin</em>; the cause is one of these.
  */
 final class Cause {
 
@@ -44,7 +44,7 @@ final class Cause {
     private int cause = NONE;
 
     /** Null if no span has failed. */
-    private final Propagation propagation;
+    private final ErrorPropagation propagation;
 
     Cause(SpanTree tree, SpanTexts texts) {
         this.tree = tree;
@@ -53,7 +53,7 @@ final class Cause {
             propagation = null;
             return;
         }
-        propagation = new Propagation(tree, texts);
+        propagation = new ErrorPropagation(tree, texts);
         Arrays.stream(tree.spans()).filter(propagation::isOrigin).forEach(origins::add);
         findTimeouts();
         outcome = Outcome.HANDLED;
@@ -98,7 +98,7 @@ final class Cause {
         List<SpanError> errors = new ArrayList<>();
         int span = tree.parent(origin);
         for (int depth = 0;
-                span != NONE && depth < Propagation.MAX_DEPTH;
+                span != NONE && depth < ErrorPropagation.MAX_DEPTH;
                 depth++, span = tree.parent(span)) {
             if (tree.hasFailed(span)) {
                 propagation

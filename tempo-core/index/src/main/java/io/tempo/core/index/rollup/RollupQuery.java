@@ -70,7 +70,7 @@ public final class RollupQuery {
         }
         file.prefetch(DIRECTORIES, members.nextSetBit(0), members.length());
         for (int m = members.nextSetBit(0); m >= 0; m = members.nextSetBit(m + 1)) {
-            Optional<List<Reading>> readings = readings(file, m);
+            Optional<List<RollupRead>> readings = readings(file, m);
             if (readings.isPresent()) {
                 if (batches.isEmpty() || batches.getLast().neededBytes > BATCH_BYTES) {
                     batches.add(new Batch(file));
@@ -82,7 +82,7 @@ public final class RollupQuery {
     }
 
     /** One for each function, or none at all if the block has no spans on the axis. */
-    private Optional<List<Reading>> readings(IndexFile file, int member) throws IOException {
+    private Optional<List<RollupRead>> readings(IndexFile file, int member) throws IOException {
         if (file.pageBytes(DIRECTORIES, member) == 0
                 || (plan.extrapolates() && mayHaveThresholds(file, member))) {
             return Optional.empty();
@@ -92,9 +92,9 @@ public final class RollupQuery {
         if (!directory.timeline().overlaps(axis.startNanos(), axis.endNanos())) {
             return Optional.of(List.of());
         }
-        List<Reading> readings = new ArrayList<>();
+        List<RollupRead> readings = new ArrayList<>();
         for (ViewQuery function : functions) {
-            Reading.plan(function, axis, file, member, directory).ifPresent(readings::add);
+            RollupRead.plan(function, axis, file, member, directory).ifPresent(readings::add);
         }
         return readings.size() == functions.size() && directory.timeline().isRegular(axis)
                 ? Optional.of(readings)
@@ -118,15 +118,15 @@ public final class RollupQuery {
         private final BitSet needed = new BitSet();
         private long neededBytes;
 
-        private record Member(int number, List<Reading> readings) {}
+        private record Member(int number, List<RollupRead> readings) {}
 
         private Batch(IndexFile file) {
             this.file = file;
         }
 
-        private void add(int member, List<Reading> readings) {
+        private void add(int member, List<RollupRead> readings) {
             members.add(new Member(member, readings));
-            for (Reading reading : readings) {
+            for (RollupRead reading : readings) {
                 for (int page : reading.pages()) {
                     neededBytes += needed.get(page) ? 0 : file.pageBytes(SECTIONS, page);
                     needed.set(page);
@@ -155,7 +155,7 @@ public final class RollupQuery {
             BitSet answered = new BitSet();
             for (Member member : members) {
                 boolean exact = true;
-                for (Reading reading : member.readings) {
+                for (RollupRead reading : member.readings) {
                     exact &= reading.chooseExemplars(pages);
                 }
                 for (int f = 0; exact && f < member.readings.size(); f++) {

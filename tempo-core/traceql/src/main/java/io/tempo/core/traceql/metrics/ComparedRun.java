@@ -152,7 +152,7 @@ final class ComparedRun {
 
     /** Adds the counts of all attributes of a scope. */
     private void count(AttributeScope stored, Scope scope) {
-        Places places = null;
+        SpanPlacement places = null;
         for (String key : table.attributeKeys(stored)) {
             checkCancelled();
             boolean isWanted = wanted.test(new TableColumn.Attribute(stored, key, true));
@@ -165,7 +165,7 @@ final class ComparedRun {
         table.releaseAttributes(stored);
     }
 
-    private Places places(AttributeScope stored) {
+    private SpanPlacement places(AttributeScope stored) {
         return switch (stored) {
             case RESOURCE ->
                     OwnerCells.of(
@@ -199,7 +199,7 @@ final class ComparedRun {
     }
 
     /** Adds the counts of an attribute, value by value. */
-    private void count(String name, AttributeEntries entries, Places places) {
+    private void count(String name, AttributeEntries entries, SpanPlacement places) {
         entryKeys.begin(entries);
         if (entryKeys.isByRow() && places instanceof SpanCells spans && spans.weights() == null) {
             countIds(name, entries, spans.cells());
@@ -248,7 +248,7 @@ final class ComparedRun {
     }
 
     /** As {@link #count}, of an attribute with many values. */
-    private void countMany(String name, AttributeEntries entries, Places places) {
+    private void countMany(String name, AttributeEntries entries, SpanPlacement places) {
         entryKeys.begin(entries);
         double[] totals = new double[2 * intervals];
         int[] keyOf = intervals > 1 ? new int[entries.count()] : null;
@@ -289,7 +289,7 @@ final class ComparedRun {
     }
 
     /** The keys of the next entries, as many as a batch has, without those that do not count. */
-    private int loadKeys(int from, AttributeEntries entries, Places places) {
+    private int loadKeys(int from, AttributeEntries entries, SpanPlacement places) {
         int to = Math.min(entries.count(), from + batch.length);
         int n = places.listCounting(entries.owners(), from, to, batch);
         entryKeys.load(batch, n, keys);

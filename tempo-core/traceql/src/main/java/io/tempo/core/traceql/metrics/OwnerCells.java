@@ -8,7 +8,7 @@ package io.tempo.core.traceql.metrics;
  * @param cells as {@link ComparedSpans#cells}
  * @param weights how much each counts
  */
-record OwnerCells(int[] start, int[] cells, double[] weights) implements Places {
+record OwnerCells(int[] start, int[] cells, double[] weights) implements SpanPlacement {
 
     /**
      * Brings spans in the order of their owners. Those of one owner in one cell have one place.

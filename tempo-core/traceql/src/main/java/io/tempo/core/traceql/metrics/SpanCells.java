@@ -8,7 +8,7 @@ import java.util.Arrays;
  * @param cells as {@link ComparedSpans#cells}; -1 for spans that do not count
  * @param weights null if all weights are one
  */
-record SpanCells(int[] cells, double[] weights) implements Places {
+record SpanCells(int[] cells, double[] weights) implements SpanPlacement {
 
     /** The cells of a population in which no span occurs twice. */
     static SpanCells of(ComparedSpans spans, int spanCount) {

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.function.IntUnaryOperator;
 
 /** What one function of a query takes from the rollup of one block. For one thread. */
-final class Reading {
+final class RollupRead {
 
     /** At least one in so many of a block's slots must get an exemplar. */
     private static final long MIN_SLOT_PART = 3;
@@ -38,7 +38,7 @@ final class Reading {
 
     private List<Candidate> exemplars = List.of();
 
-    private Reading(ViewQuery query, TimeAxis axis, Timeline timeline, Groups groups) {
+    private RollupRead(ViewQuery query, TimeAxis axis, Timeline timeline, Groups groups) {
         this.query = query;
         this.axis = axis;
         this.timeline = timeline;
@@ -48,13 +48,13 @@ final class Reading {
     }
 
     /** Chooses the smallest sections that give the exact answer; empty if some are missing. */
-    static Optional<Reading> plan(
+    static Optional<RollupRead> plan(
             ViewQuery query, TimeAxis axis, IndexFile file, int member, Directory directory) {
         Groups groups = directory.views().get(query.view());
         if (groups == null) {
             return Optional.empty();
         }
-        Reading reading = new Reading(query, axis, directory.timeline(), groups);
+        RollupRead reading = new RollupRead(query, axis, directory.timeline(), groups);
         for (int tier = 0; tier < query.view().tiers(); tier++) {
             if (reading.lacksDimension(tier)) {
                 return Optional.empty();

@@ -1,7 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
 /** The cells in which the spans of each attribute owner count, and their weights. */
-sealed interface Places permits OwnerCells, SpanCells {
+sealed interface SpanPlacement permits OwnerCells, SpanCells {
 
     /**
      * Lists those of the rows {@code [from, to)} whose owners have spans that count.

@@ -7,27 +7,27 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Arrays;
 
-class RankTestTest {
+class RankScoreTest {
 
     @Test
     void oneStratumIsTheTestOfMannAndWhitney() {
         // U = 9 of 9 pairs, with the mean 4.5 and the variance 3 * 3 * 7 / 12.
-        assertThat(new RankTest().add(new double[] {4, 9, 5}, new double[] {3, 1, 2}).score())
+        assertThat(new RankScore().add(new double[] {4, 9, 5}, new double[] {3, 1, 2}).score())
                 .isCloseTo(4.5 / Math.sqrt(5.25), within(1e-9));
     }
 
     @Test
     void flagsGiveTheTestOfMantelAndHaenszel() {
         // 30 where 20 are expected, with the hypergeometric variance.
-        assertThat(new RankTest().add(flags(30, 100), flags(10, 100)).score())
+        assertThat(new RankScore().add(flags(30, 100), flags(10, 100)).score())
                 .isCloseTo(
                         10 / Math.sqrt(100.0 * 100 * 40 * 160 / (200 * 200 * 199)), within(1e-9));
     }
 
     @Test
     void aDifferentMixOfStrataIsNoDifference() {
-        RankTest test =
-                new RankTest().add(flags(90, 100), flags(9, 10)).add(flags(1, 10), flags(10, 100));
+        RankScore test =
+                new RankScore().add(flags(90, 100), flags(9, 10)).add(flags(1, 10), flags(10, 100));
         assertThat(test.score()).isCloseTo(0, within(1e-9));
     }
 

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * <p>Going on is no recovery if a span above then fails without a reason of its own. A span that
  * has a reason of its own passes on only an error that {@linkplain #fits fits} it.
  */
-final class Propagation {
+final class ErrorPropagation {
 
     /** Calls that follow an error without making up for it. */
     private static final Pattern CLEANUP =
@@ -96,7 +96,7 @@ final class Propagation {
             String statement,
             String message) {}
 
-    Propagation(SpanTree tree, SpanTexts texts) {
+    ErrorPropagation(SpanTree tree, SpanTexts texts) {
         this.tree = tree;
         this.texts = texts;
         for (int span : tree.downFrom(tree.roots()).reversed()) {

@@ -8,7 +8,7 @@ import java.util.Arrays;
  * Wilcoxon's rank-sum test with ties, stratified as by van Elteren (1960). It assumes no
  * distribution, resists outliers, and also serves for values that are only 0 or 1.
  */
-final class RankTest {
+final class RankScore {
 
     /** Chance gives this score once in 20 tests. */
     private static final double SUGGESTIVE = 1.645;
@@ -25,7 +25,7 @@ final class RankTest {
     private double variance;
 
     /** Adds a stratum. */
-    RankTest add(double[] current, double[] baseline) {
+    RankScore add(double[] current, double[] baseline) {
         double[] a = current.clone();
         double[] b = baseline.clone();
         Arrays.sort(a);
@@ -60,7 +60,8 @@ final class RankTest {
     }
 
     /** Adds a stratum of values that are 0 or 1, by their numbers and their shares of ones. */
-    RankTest addShares(double current, double currentShare, double baseline, double baselineShare) {
+    RankScore addShares(
+            double current, double currentShare, double baseline, double baselineShare) {
         double all = current + baseline;
         if (current > 0 && baseline > 0 && all > 1) {
             double share = (current * currentShare + baseline * baselineShare) / all;

@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
  * Limits how many scans compute at a time. A free processor goes to the query with the lowest
  * {@link QueryAccount#rank}, and within it to the first job. Thread-safe.
  */
-final class Processors {
+final class CpuSlots {
 
     private static final long CANCELLATION_CHECK_MILLIS = 100;
 
@@ -29,7 +29,7 @@ final class Processors {
 
     private record Waiter(QueryAccount query, long job, CountDownLatch served) {}
 
-    Processors(int count) {
+    CpuSlots(int count) {
         this.free = count;
     }
 

@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /** The read errors of one job. Any thread may add to them. */
-final class Unreadable {
+final class ReadErrors {
 
-    private static final Logger log = LoggerFactory.getLogger(Unreadable.class);
+    private static final Logger log = LoggerFactory.getLogger(ReadErrors.class);
 
     private final List<String> problems = new ArrayList<>();
     private final Set<UUID> gone = new LinkedHashSet<>();

@@ -8,7 +8,7 @@ import java.util.Arrays;
  * a wide one (Smyth, 2004). The most extreme current value counts only as the next one does, so one
  * outlier is never a change.
  */
-final class RatioTest {
+final class RatioScore {
 
     /** Added to the usual score, because durations have longer tails than the test assumes. */
     private static final double MARGIN = 1.5;
@@ -27,8 +27,8 @@ final class RatioTest {
     private double spread;
 
     /** Adds a stratum, in milliseconds; neither side is empty. */
-    RatioTest add(double[] current, double[] baseline) {
-        double[] logs = Arrays.stream(baseline).map(RatioTest::log).toArray();
+    RatioScore add(double[] current, double[] baseline) {
+        double[] logs = Arrays.stream(baseline).map(RatioScore::log).toArray();
         double mean = Figures.mean(logs);
         squares += Arrays.stream(logs).map(log -> (log - mean) * (log - mean)).sum();
         freedom += logs.length - 1;
@@ -41,7 +41,7 @@ final class RatioTest {
         return this;
     }
 
-    /** As {@link RankTest#confirms}. */
+    /** As {@link RankScore#confirms}. */
     boolean confirms(double direction, int tests) {
         double[] sorted =
                 Arrays.stream(residuals).map(r -> r * Math.signum(direction)).sorted().toArray();
@@ -50,7 +50,7 @@ final class RatioTest {
         }
         sorted[sorted.length - 1] = sorted[sorted.length - 2];
         return Arrays.stream(sorted).sum()
-                >= (RankTest.significant(tests) + MARGIN) * Math.sqrt(spread * squares / freedom);
+                >= (RankScore.significant(tests) + MARGIN) * Math.sqrt(spread * squares / freedom);
     }
 
     private static double log(double millis) {
