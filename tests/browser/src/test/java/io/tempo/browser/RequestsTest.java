@@ -201,11 +201,11 @@ class RequestsTest {
     @Test
     void servicesThatShareANameAreListedWithTheirNamespaces(Browser browser) throws Exception {
         for (String service : List.of("shop/api", "billing/api", "shop/cart")) {
-            span(service.split("/")[1], "serve");
+            span(service.split("/", 2)[1], "serve");
             spans.getResourceSpansBuilderList()
                     .getLast()
                     .getResourceBuilder()
-                    .addAttributes(Traces.attribute("service.namespace", service.split("/")[0]));
+                    .addAttributes(Traces.attribute("service.namespace", service.split("/", 2)[0]));
         }
         open(browser, "search");
         browser.see(".incidents", "No incidents");
