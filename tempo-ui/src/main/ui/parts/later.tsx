@@ -1,4 +1,4 @@
-import type { FunctionComponent } from 'preact';
+import type { FunctionComponent, VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 
 import { Problem } from './Parts';
@@ -6,7 +6,10 @@ import { Problem } from './Parts';
 const AHEAD_MILLIS = 1500;
 
 /** A lazy view: its code is loaded when it is shown, or soon after the first view has rendered. */
-export function later<P extends object>(load: () => Promise<FunctionComponent<P>>): FunctionComponent<P> {
+export function later<P extends object>(
+  load: () => Promise<FunctionComponent<P>>,
+  meanwhile: VNode | null = null,
+): FunctionComponent<P> {
   let View: FunctionComponent<P> | undefined;
   const ready = async () => {
     View ??= await load();
@@ -28,6 +31,8 @@ export function later<P extends object>(load: () => Promise<FunctionComponent<P>
       <View {...props} />
     ) : failed ? (
       <Problem failure="This view cannot be loaded. Load the page again: there may be a newer version." />
-    ) : null;
+    ) : (
+      meanwhile
+    );
   };
 }

@@ -1,7 +1,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 
 import { later } from '../../parts/later';
-
+import { Loading } from '../../parts/Parts';
 import { currentSettings, prefer, useSettings, type Settings } from '../../state/settings';
 import { linkTo, useView } from '../../state/url';
 import { Search } from '../search/Search';
@@ -9,7 +9,10 @@ import { Account } from './Account';
 import { HeaderMenu } from './HeaderMenu';
 import { useTraceQl } from './plainQuery';
 
-const TraceView = later(() => import('../trace/TraceView').then((view) => view.TraceView));
+const TraceView = later(
+  () => import('../trace/TraceView').then((view) => view.TraceView),
+  <Loading text="Reading the trace …" />,
+);
 const VIEWS: Record<string, ReturnType<typeof later>> = {
   errors: later(() => import('../errors/Errors').then((view) => view.Errors)),
   changes: later(() => import('../changes/WhatChanged').then((view) => view.WhatChanged)),
