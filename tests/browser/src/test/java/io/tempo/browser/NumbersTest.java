@@ -119,10 +119,11 @@ class NumbersTest {
     void aPageSendsFewQueriesAndJoinsNoTraces(String page, String awaited, Browser browser) {
         browser.open(tempo.address("/ui/?p=" + page));
         browser.see(awaited, "");
+        // The traces fill a small part of the hour, so most queries are sent again for that part.
         assertThat(browser.requests())
                 .filteredOn(address -> address.contains("/api/"))
                 .map(address -> URLDecoder.decode(address, StandardCharsets.UTF_8))
-                .hasSizeLessThan(page.equals("explore") ? 14 : 10)
+                .hasSizeLessThan(page.equals("explore") ? 18 : 12)
                 .filteredOn(address -> !address.contains("join=false"))
                 .noneMatch(
                         address -> address.matches(".*(trace:|nestedSetLeft|span:service|} &&).*"));
