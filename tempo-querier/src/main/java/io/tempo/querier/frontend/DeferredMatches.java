@@ -15,7 +15,6 @@ import io.tempo.querier.job.SearchTask;
 
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,7 +24,7 @@ import java.util.stream.Collectors;
  * The matches of a search of which scans have given only the positions. A block is sorted by trace
  * id, so each row group has some of its newest traces, and would read pages for a whole list. If a
  * block can fill the list, its scans therefore only rank their matches, and further jobs read those
- * that come first. For the query's thread, except {@link #floorNanos}.
+ * that come first. For the query's thread, except {@link #floorNanos} and {@link #mayGainFrom}.
  */
 final class DeferredMatches {
 
@@ -40,7 +39,8 @@ final class DeferredMatches {
     /** The positions of all matches, deferred or not. */
     private final TopTraces ranked;
 
-    private final Map<PlannedJob, List<TraceId>> byScan = new IdentityHashMap<>();
+    /** The deferred matches of each scan that has some. */
+    private final List<PlaceShare> byScan = new ArrayList<>();
 
     /** The matches of a task, of which {@code read} gets those that are complete. */
     DeferredMatches(SearchTask task, TopTraces read) {
@@ -97,8 +97,9 @@ final class DeferredMatches {
                                 Collectors.partitioningBy(
                                         match -> isAllowedIn(job) && match.spanSets().isEmpty()));
         if (!deferred.get(true).isEmpty()) {
-            List<TraceId> ids = byScan.computeIfAbsent(job, _ -> new ArrayList<>());
-            deferred.get(true).forEach(match -> ids.add(match.traceId()));
+            BlockMeta block = job.job().scope().block().orElseThrow();
+            TraceIds ids = TraceIds.of(deferred.get(true).stream().map(TraceMatch::traceId).toList());
+            byScan.add(PlaceShare.of(job.job().tenant(), block).with(ids));
         }
         return deferred.get(false);
     }
@@ -123,19 +124,10 @@ final class DeferredMatches {
                 ranked.kept().stream()
                         .map(kept -> kept.best().traceId())
                         .collect(Collectors.toSet());
-        return byScan.entrySet().stream()
-                .map(
-                        scan ->
-                                share(
-                                        scan.getKey().job(),
-                                        scan.getValue().stream().filter(first::contains).toList()))
-                .filter(share -> !share.traces().isEmpty())
+        return byScan.stream().map(share -> share.with(share.traces().filter(first::contains))).filter(share -> !share.traces().isEmpty())
                 .map(share -> JoinPlanner.jobOn(task, List.of(share), share.times()))
                 .toList();
     }
 
-    private static PlaceShare share(Job scan, List<TraceId> traces) {
-        BlockMeta block = scan.scope().block().orElseThrow();
-        return PlaceShare.of(scan.tenant(), block).with(TraceIds.of(traces));
-    }
+    
 }

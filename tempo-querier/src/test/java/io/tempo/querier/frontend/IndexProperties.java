@@ -127,7 +127,7 @@ final class IndexProperties {
                 data.spans(true),
                 TestBlocks.withRowGroupBytes(kit.spec(BlockVersion.VPARQUET5), 50_000));
         writeIndexes(kit, random);
-        kit.resultCacheBytes = random.nextInt(2) << 24;
+        kit.resultCacheBytes = random.nextBoolean() ? 0 : 1 << 24;
         AtomicBoolean deferred = new AtomicBoolean();
         kit.wire =
                 querier ->

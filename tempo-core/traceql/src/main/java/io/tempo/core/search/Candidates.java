@@ -41,6 +41,10 @@ final class Candidates {
 
     private final TraceTable table;
     private final TopTraces result;
+    
+    /** Whether the result had traces before; a table has each trace only once. */
+    private final boolean mayHaveOtherParts;
+
     private final long[] starts;
     private Texts rootServices;
     private Texts rootNames;
@@ -67,6 +71,7 @@ final class Candidates {
     Candidates(TraceTable table, TopTraces result) {
         this.table = table;
         this.result = result;
+        this.mayHaveOtherParts = result.size() > 0;
         table.readAhead(TRACE_COLUMNS);
         this.starts = table.numbers(NumberField.TRACE_START);
         this.durations = table.numbers(NumberField.TRACE_DURATION);
@@ -153,7 +158,9 @@ final class Candidates {
             if (!mayEnter(trace, id)) {
                 if (isBelow(ranks[trace], result.thresholdNanos())) {
                     // No new trace has room, but other parts of those in the result may be here.
-                    offerRest(matches);
+                    if (mayHaveOtherParts) {
+                        offerRest(matches);
+                    }
                     return;
                 }
                 continue;

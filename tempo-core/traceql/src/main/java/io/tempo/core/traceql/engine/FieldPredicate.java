@@ -175,11 +175,16 @@ final class FieldPredicate extends Predicate {
             spans.clearAll();
             return;
         }
-        for (int s = spans.next(0); s < spans.size(); s = spans.next(s + 1)) {
-            if (!children.any(starts[s], starts[s + 1])) {
-                spans.clear(s);
+        // Few spans have events or links, so these are walked, and not the spans.
+        Bits having = Bits.none(spans.size());
+        int end = starts[spans.size()];
+        for (int s = 0, child = children.next(0, end); child < end; child = children.next(starts[++s], end)) {
+            while (starts[s + 1] <= child) {
+                s++;
             }
+            having.set(s);
         }
+        spans.and(having);
     }
 
     @Override
