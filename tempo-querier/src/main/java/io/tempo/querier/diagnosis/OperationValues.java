@@ -8,7 +8,7 @@ import com.google.common.collect.Multimaps;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
-import io.tempo.core.census.Member;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.Masks;
 import io.tempo.core.names.Operations;
@@ -80,8 +80,9 @@ public record OperationValues(
         List<OperationValues> counted = new ArrayList<>();
         for (var ofEntry :
                 Multimaps.index(calls, call -> entryOf(call).operation()).asMap().entrySet()) {
-            Collection<Member> current = membersOf(sides.now(), ofEntry.getKey(), null);
-            Collection<Member> baseline = membersOf(sides.before(), ofEntry.getKey(), sides.now());
+            Collection<StratumMember> current = membersOf(sides.now(), ofEntry.getKey(), null);
+            Collection<StratumMember> baseline =
+                    membersOf(sides.before(), ofEntry.getKey(), sides.now());
             List<Operation> operations =
                     Lists.transform(List.copyOf(ofEntry.getValue()), CallNode::operation);
             for (List<Operation> pair : Lists.partition(operations, GROUPS.size())) {
@@ -129,24 +130,38 @@ public record OperationValues(
      *
      * @param other the side whose traces are left out; null for none
      */
-    private static List<Member> membersOf(Traffic side, Operation entry, Traffic other)
+    private static List<StratumMember> membersOf(Traffic side, Operation entry, Traffic other)
             throws InterruptedException {
         Population population = side.population();
         if (!population.isCounted()) {
             // Only the side's own sample has been tested against its query.
             Set<TraceId> uniform = side.representatives();
-            return Population.membersOf(side.traces()).stream()
-                    .filter(member -> uniform.contains(member.trace()))
-                    .toList();
+            return Population.membersOf(
+                    side.traces().stream()
+                            .filter(one -> uniform.contains(one.trace().traceId()))
+                            .filter(
+                                    one ->
+                                            one.trace().details().calls().stream()
+                                                    .anyMatch(
+                                                            call ->
+                                                                    call.getServiceName()
+                                                                                    .equals(
+                                                                                            entry
+                                                                                                    .service())
+                                                                            && call.getName()
+                                                                                    .equals(
+                                                                                            entry
+                                                                                                    .name())))
+                            .toList());
         }
         List<Sample.Drawn> strata =
-                Drawing.choose(population.census(), population.sizesOf(List.of(entry), TRACES), 1);
+                Drawing.choose(population, population.sizesOf(List.of(entry), TRACES), 1);
         double weight =
                 strata.stream()
                         .flatMapToDouble(one -> one.members().stream().mapToDouble(one::weight))
                         .max()
                         .orElse(1);
-        Map<TraceId, Member> members = new HashMap<>();
+        Map<TraceId, StratumMember> members = new HashMap<>();
         for (Sample.Drawn one : strata) {
             one.members().stream()
                     .filter(member -> member.lot() * weight <= 1)
@@ -161,7 +176,10 @@ public record OperationValues(
     }
 
     private static List<Series> compare(
-            Population side, Collection<Member> traces, List<Operation> pair, List<String> warnings)
+            Population side,
+            Collection<StratumMember> traces,
+            List<Operation> pair,
+            List<String> warnings)
             throws InterruptedException {
         if (traces.isEmpty()) {
             return List.of();

@@ -3,12 +3,13 @@ package io.tempo.querier.frontend;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.census.Census;
-import io.tempo.core.census.Member;
+import io.tempo.core.census.StratumMember;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.Place;
 import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.Job;
@@ -84,9 +85,20 @@ public final class PageQueries {
 
     /** Takes a census. */
     public Census census(CensusTask task) throws InterruptedException {
+        return census(
+                task, task.needsWholeTraces() ? scansAndJoins(task) : oneJobForEachPlace(task));
+    }
+
+    /** Takes the census of some traces, each joined from its parts. */
+    public Census census(CensusTask task, Collection<StratumMember> traces)
+            throws InterruptedException {
+        return census(task, joins(task, traces, TraceSubset.Copies.FIRST));
+    }
+
+    private Census census(CensusTask task, List<PlannedJob> jobs) throws InterruptedException {
         Census all = new Census(task.plan());
         session.run(
-                task.needsWholeTraces() ? scansAndJoins(task) : oneJobForEachPlace(task),
+                jobs,
                 new Merger() {
                     @Override
                     public void merge(PlannedJob job, JobResult result) {
@@ -131,9 +143,28 @@ public final class PageQueries {
                 .toList();
     }
 
+    /**
+     * The first traces of which a part matches, without reading what a list would show of them.
+     *
+     * @param search needs no whole traces
+     */
+    public List<TracePosition> positions(SearchTask search) throws InterruptedException {
+        SearchTask task = search.withPositionsFrom(1);
+        TopTraces top =
+                new TopTraces(task.order(), task.limits().traces(), () -> 0, Long.MAX_VALUE);
+        session.runInOrder(
+                session.newestFirst(
+                        task, session.select(task), session.config().search().targetBytesPerJob()),
+                (_, result) ->
+                        task.answerOf(result)
+                                .traces()
+                                .forEach(match -> top.add(TraceMatch.at(TracePosition.of(match)))));
+        return top.results().stream().map(TracePosition::of).toList();
+    }
+
     /** Those of some traces that a search finds, each joined from its parts. */
     public List<TraceMatch> search(
-            SearchTask task, Collection<Member> traces, TraceSubset.Copies copies)
+            SearchTask task, Collection<StratumMember> traces, TraceSubset.Copies copies)
             throws InterruptedException {
         TopTraces top =
                 new TopTraces(task.order(), task.limits().traces(), () -> 0, Long.MAX_VALUE);
@@ -147,19 +178,20 @@ public final class PageQueries {
 
     /** The series of some traces, each joined from its parts. */
     public MetricsAnswer metrics(
-            SeriesTask task, Collection<Member> traces, TraceSubset.Copies copies)
+            SeriesTask task, Collection<StratumMember> traces, TraceSubset.Copies copies)
             throws InterruptedException {
         return new SeriesMerger(session, task, 0).answer(joins(task, traces, copies));
     }
 
     /** Nothing says where the other parts of a trace are, so all places near it are asked. */
     private List<PlannedJob> joins(
-            Task.OfTables<?> task, Collection<Member> traces, TraceSubset.Copies copies)
+            Task.OfTables<?> task, Collection<StratumMember> traces, TraceSubset.Copies copies)
             throws InterruptedException {
         Map<TraceId, Long> seconds = new HashMap<>();
         traces.forEach(one -> seconds.put(one.trace(), one.second()));
         TraceIds all = TraceIds.of(seconds.keySet());
-        LongSummaryStatistics times = traces.stream().mapToLong(Member::second).summaryStatistics();
+        LongSummaryStatistics times =
+                traces.stream().mapToLong(StratumMember::second).summaryStatistics();
         List<PlannedJob> jobs = new ArrayList<>();
         for (Sources sources : session.sources()) {
             List<PlaceShare> shares =

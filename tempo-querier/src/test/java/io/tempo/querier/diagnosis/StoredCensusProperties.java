@@ -178,6 +178,87 @@ class StoredCensusProperties {
         assertThat(changes.current().storedTraces()).isEqualTo(USUAL);
     }
 
+    @Example
+    void aRareQueryExaminesABoundedNumberOfItsTraces() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(NOW, 40_000, server("web", 1))
+                        .add(NOW, 350, order("", "", "").with("coupon", "spring"))
+                        .add(NOW, 150, order("sold out", "", "").with("coupon", "spring"))
+                        .add(NOW, 10, order("", "", "").with("coupon", "winter"))
+                        .add(NOW, 110, order("", "no model", "").with("coupon", "winter"));
+        source.inBlocks(
+                one ->
+                        KeyValues.text(one.getResource().getAttributesList(), "service.name")
+                                        .length()
+                                % 2);
+        Selection spring =
+                Selection.of(
+                        "{ span.coupon = \"spring\" }", RANGE.startSeconds(), RANGE.endSeconds());
+        Selection winter =
+                Selection.of(
+                        "{ span.coupon = \"winter\" }", RANGE.startSeconds(), RANGE.endSeconds());
+
+        RequestReport many = source.ask(traces -> Requests.count(traces, spring, 10));
+        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, spring, 10));
+        RequestReport few = source.ask(traces -> Requests.count(traces, winter, 10));
+
+        assertThat(many.requests()).isEqualTo(500);
+        assertThat(many.estimated()).contains("requests", "failedRequests");
+        assertThat(many.failedRequests())
+                .isCloseTo(150, withinPercentage(25))
+                .isEqualTo(errors.failedRequests());
+        assertThat(errors.warnings()).singleElement().asString().startsWith("Of about 500 traces");
+        assertThat(map(source, spring).edges())
+                .hasSize(3)
+                .allSatisfy(
+                        edge -> {
+                            assertThat(edge.calls()).isEqualTo(500);
+                            assertThat(edge.estimated()).isTrue();
+                        });
+        assertThat(few.requests()).isEqualTo(120);
+        assertThat(few.estimated()).isEmpty();
+        assertThat(map(source, winter).edges())
+                .extracting(ServiceMap.Edge::calls, ServiceMap.Edge::estimated)
+                .containsOnly(tuple(120L, false));
+    }
+
+    @Example
+    void aCalleeInALargerBlockIsCalledAsOftenAsOnTheMap() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, FREQUENT, order("", "", ""))
+                        .add(NOW, 9 * FREQUENT, order("", "", ""))
+                        .add(NOW, FREQUENT, order("sold out", "", ""))
+                        .add(NOW, 15_000, server("cdn", 1));
+        Random random = new Random(1);
+        source.inBlocks(
+                one ->
+                        switch (KeyValues.text(
+                                one.getResource().getAttributesList(), "service.name")) {
+                            case "cdn" -> 0;
+                            case "stock" -> 2 * random.nextInt(2);
+                            default -> 1;
+                        });
+        ChangeReport changes =
+                source.ask(
+                        traces ->
+                                Changes.between(
+                                        traces,
+                                        RANGE,
+                                        Selection.of("", BEFORE - 1, BEFORE + 98),
+                                        false));
+        assertThat(changes.tree())
+                .filteredOn(node -> node.service().equals("stock"))
+                .singleElement()
+                .satisfies(
+                        stock -> {
+                            assertThat(stock.current().calls()).isCloseTo(1, withinPercentage(2));
+                            assertThat(stock.current().errorShare())
+                                    .isCloseTo(0.1, withinPercentage(2));
+                        });
+    }
+
     private static ServiceMap map(SpanSource source, Selection selection) throws Exception {
         return source.ask(
                 traces -> {

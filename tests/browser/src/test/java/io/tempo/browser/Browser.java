@@ -67,9 +67,11 @@ final class Browser implements AutoCloseable {
     /** Counts the requests of a page; runs before its own scripts. */
     private static final String COUNT_REQUESTS =
             """
-            window.requests = { started: 0, ended: 0 };
+            window.requests = { started: 0, ended: 0, texts: [] };
             window.fetch = (fetch => (...request) => {
               requests.started++;
+              const body = request[1]?.body;
+              requests.texts.push(request[0] + (ArrayBuffer.isView(body) ? new TextDecoder().decode(body) : ''));
               return fetch(...request).finally(() => requests.ended++);
             })(window.fetch);
             """;
@@ -224,6 +226,17 @@ final class Browser implements AutoCloseable {
         awaitIdle();
         String script = "return performance.getEntriesByType('resource').map(({ name }) => name)";
         return ((List<?>) driver.executeScript(script)).stream().map(String::valueOf).toList();
+    }
+
+    /**
+     * Waits until the page has sent a request whose address or body has a text; it need not be
+     * answered.
+     */
+    void awaitRequest(String text) {
+        String script = "return requests.texts.some(one => one.includes(arguments[0]))";
+        new WebDriverWait(driver, HANGS, Duration.ofMillis(50))
+                .withMessage(() -> "no request for " + text)
+                .until(d -> (Boolean) driver.executeScript(script, text));
     }
 
     void awaitIdle() {

@@ -127,6 +127,10 @@ public final class DetailsReader {
     private TraceCause describe(SpanTree tree, Cause cause, int span, boolean withChain) {
         SpanError own = SpanError.of(tree, texts, span);
         TraceCause.Builder error = own.toProto(hint == DetailsHint.ERRORS);
+        error.setLacksCallee(
+                hint != DetailsHint.CAUSE
+                        && tree.isOutgoing(span)
+                        && tree.children(span).length == 0);
         List<SpanError> above = cause.above(span);
         if (!own.hasText()) {
             ErrorChain.reasonFor(own, above, texts)
@@ -167,6 +171,9 @@ public final class DetailsReader {
         } else {
             request.setRootService(unless(Services.nameIn(texts.service(top)), service(top)))
                     .setRootOperation(unless(texts.name(top), texts.operation(top)));
+        }
+        if (hint == DetailsHint.CAUSE && Services.hasNamespace(texts.service(top))) {
+            request.setFullService(texts.service(top));
         }
         if (hint == DetailsHint.CAUSE && Operations.isOnlyMethod(texts.operation(top))) {
             request.setPath(SpanError.cut(texts.path(top)));
