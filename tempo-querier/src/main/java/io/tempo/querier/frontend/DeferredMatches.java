@@ -98,7 +98,8 @@ final class DeferredMatches {
                                         match -> isAllowedIn(job) && match.spanSets().isEmpty()));
         if (!deferred.get(true).isEmpty()) {
             BlockMeta block = job.job().scope().block().orElseThrow();
-            TraceIds ids = TraceIds.of(deferred.get(true).stream().map(TraceMatch::traceId).toList());
+            TraceIds ids =
+                    TraceIds.of(deferred.get(true).stream().map(TraceMatch::traceId).toList());
             byScan.add(PlaceShare.of(job.job().tenant(), block).with(ids));
         }
         return deferred.get(false);
@@ -124,10 +125,10 @@ final class DeferredMatches {
                 ranked.kept().stream()
                         .map(kept -> kept.best().traceId())
                         .collect(Collectors.toSet());
-        return byScan.stream().map(share -> share.with(share.traces().filter(first::contains))).filter(share -> !share.traces().isEmpty())
+        return byScan.stream()
+                .map(share -> share.with(share.traces().filter(first::contains)))
+                .filter(share -> !share.traces().isEmpty())
                 .map(share -> JoinPlanner.jobOn(task, List.of(share), share.times()))
                 .toList();
     }
-
-    
 }
