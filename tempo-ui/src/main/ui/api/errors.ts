@@ -42,7 +42,7 @@ export interface ErrorGroup {
   /** Whether its numbers of requests come from a sample. */
   estimated: boolean;
   /** Against the time before. */
-  trend: 'new' | 'growing' | '';
+  trend: 'new' | 'growing' | 'peaked' | '';
   /** Requests in each step. */
   counts: number[];
   firstUnixMs: number;

@@ -92,7 +92,7 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
         <h2>
           {group.trend && (
             <span class="rising" title="Compared with the time before">
-              {trendOf(group)}
+              {group.trend}
             </span>
           )}
           <button
@@ -135,12 +135,7 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
   );
 }
 
-/** An error can be more frequent in the range than before, and yet be over. */
-function trendOf({ trend, counts }: ErrorGroup): string {
-  const mean = (some: number[]) => some.reduce((sum, one) => sum + one, 0) / some.length;
-  const hasFallen = mean(counts.slice(-Math.ceil(counts.length / 10))) < mean(counts) / 2;
-  return trend === 'growing' && hasFallen ? 'peaked' : trend;
-}
+
 
 /** A bar for each step of the range. */
 function Trend({ counts, range }: { counts: number[]; range: Range }) {

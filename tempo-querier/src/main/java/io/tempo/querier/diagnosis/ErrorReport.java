@@ -42,7 +42,7 @@ public record ErrorReport(
      * @param background traces with it that are no requests
      * @param noise whether it has only those, or is the group of the refusals without a route
      * @param estimated whether its numbers of requests come from the sample
-     * @param trend "new", "growing" or ""
+     * @param trend "new", "growing", "peaked" or ""
      * @param counts requests in each step of the report
      * @param firstUnixMs when its first span ended; likewise {@code lastUnixMs}
      * @param query TraceQL that finds its spans

@@ -20,6 +20,9 @@ final class ErrorTimeline {
 
     private static final double MIN_GROWTH = 2;
 
+    /** Of the requests, the last ones tell whether an error goes on. */
+    private static final int LAST_PART = 10;
+
     private final Population population;
     private final boolean withTrends;
 
@@ -67,7 +70,7 @@ final class ErrorTimeline {
         return group.describe(
                 population.selection(),
                 Arrays.stream(counts).mapToObj(Math::round).toList(),
-                withTrends ? trend(group, stored) : "");
+                withTrends ? unlessOver(trend(group, stored), stored) : "");
     }
 
     /**
@@ -95,6 +98,21 @@ final class ErrorTimeline {
                                                                 - start))] =
                 1;
         return shares;
+    }
+
+    /** An error can be more frequent in the range than before it, and yet be over. */
+    private String unlessOver(String trend, double[] counts) {
+        double all = Arrays.stream(requests).sum();
+        double lastRequests = 0;
+        double lastErrors = 0;
+        for (int step = counts.length - 1; step >= 0 && lastRequests < all / LAST_PART; step--) {
+            lastRequests += requests[step];
+            lastErrors += counts[step];
+        }
+        double expected = Arrays.stream(counts).sum() * lastRequests / all;
+        return trend.equals("growing") && expected >= 1 && lastErrors < expected / MIN_GROWTH
+                ? "peaked"
+                : trend;
     }
 
     private String trend(ErrorGroup group, double[] counts) {

@@ -183,6 +183,14 @@ class ErrorGroupsTest {
     }
 
     @Test
+    void anErrorThatHasFallenAgainIsNotGrowing() throws Exception {
+        Call failing = server("mail", 5).failing("full");
+        source.add(900, 2, failing).add(900, 100, server("web", 5));
+        source.add(1000, 60, failing).add(1038, 100, server("web", 5));
+        assertThat(report().groups()).extracting(Group::trend).containsExactly("peaked");
+    }
+
+    @Test
     void aNewOrGrowingErrorComesFirstEvenIfItIsHandled() throws Exception {
         Call growing = server("mail", 5).failing("full");
         source.add(900, 100, server("web", 5).failing("busy"))
