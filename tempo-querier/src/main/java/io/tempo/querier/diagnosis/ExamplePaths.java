@@ -82,7 +82,7 @@ final class ExamplePaths {
                         .lastIndexOf(ByteString.copyFrom(HexFormat.of().parseHex(spanId)));
         TraceTable table = new SpanTable(TraceColumns.of(trace));
         Services services = new Services(table);
-        Operations names = new Operations(table);
+        Operations names = Operations.of(table);
         for (; span >= 0; span = tree.presentParent(span)) {
             int row = rowOf(table, spans.get(span));
             operations.add(Operations.condition(services.of(row), names.of(row)));

@@ -24,13 +24,17 @@ public final class ParentResolver {
 
     private int[] spans = new int[64];
 
-    public ParentResolver(TraceTable table) {
+    private ParentResolver(TraceTable table) {
         this.table = table;
         this.parents = new int[table.spanCount()];
     }
 
-    /** The row of each span's parent, or -1. */
-    public int[] parents() {
+    /** The row of each span's parent, or -1. The array must not be changed. */
+    public static int[] parentsOf(TraceTable table) {
+        return table.derived(ParentResolver.class, () -> new ParentResolver(table).resolve()).parents;
+    }
+
+    private ParentResolver resolve() {
         Arrays.fill(parents, -1);
         long[] left = table.numbers(NumberField.SPAN_NESTED_SET_LEFT);
         long[] parent = table.numbers(NumberField.SPAN_NESTED_SET_PARENT);
@@ -43,7 +47,7 @@ public final class ParentResolver {
                 byIds(parent, from, to);
             }
         }
-        return parents;
+        return this;
     }
 
     /** Gives whether all spans have a number. */

@@ -60,10 +60,9 @@ public interface TraceTable {
     StringColumn strings(StringField field);
 
     /**
-     * The column {@code trace:outcome}. A table may keep the first one that it is given, like a
-     * column that it has read.
+     * Something that follows from the table alone. A table for one thread may keep the first one of a type, like a column that it has read.
      */
-    default StringColumn traceOutcomes(Supplier<StringColumn> compute) {
+    default <T> T derived(Class<T> type, Supplier<T> compute) {
         return compute.get();
     }
 

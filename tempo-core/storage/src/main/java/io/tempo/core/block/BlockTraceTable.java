@@ -22,8 +22,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -50,7 +52,7 @@ final class BlockTraceTable implements TraceTable {
 
     private final long[][] numbers = new long[NumberField.values().length][];
     private final StringColumn[] strings = new StringColumn[StringField.values().length];
-    private StringColumn traceOutcomes;
+    private final Map<Class<?>, Object> derived = new HashMap<>();
     private final TableAttributes[] attributes =
             new TableAttributes[AttributeScope.values().length];
     private long[] traceIds;
@@ -162,11 +164,12 @@ final class BlockTraceTable implements TraceTable {
     }
 
     @Override
-    public StringColumn traceOutcomes(Supplier<StringColumn> compute) {
-        if (traceOutcomes == null) {
-            traceOutcomes = compute.get();
+    public <T> T derived(Class<T> type, Supplier<T> compute) {
+        // Not computeIfAbsent: one of them may need another.
+        if (!derived.containsKey(type)) {
+            derived.put(type, compute.get());
         }
-        return traceOutcomes;
+        return type.cast(derived.get(type));
     }
 
     @Override
@@ -189,7 +192,7 @@ final class BlockTraceTable implements TraceTable {
     public void releaseIntrinsics() {
         Arrays.fill(numbers, null);
         Arrays.fill(strings, null);
-        traceOutcomes = null;
+        derived.clear();
         spanEventStart = null; // the times of events are read with it
     }
 

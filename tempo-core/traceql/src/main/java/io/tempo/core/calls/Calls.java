@@ -1,5 +1,6 @@
 package io.tempo.core.calls;
 
+import io.tempo.core.columns.ParentResolver;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
@@ -58,13 +59,13 @@ public final class Calls {
     private final StringColumn targets;
     private final StringColumn outcomes;
 
-    /**
-     * Finds the calls of a table.
-     *
-     * @param parents the row of each span's parent, or -1
-     */
-    public Calls(TraceTable table, int[] parents) {
-        this.parents = parents;
+    /** The calls of a table. */
+    public static Calls of(TraceTable table) {
+        return table.derived(Calls.class, () -> new Calls(table));
+    }
+
+    private Calls(TraceTable table) {
+        this.parents = ParentResolver.parentsOf(table);
         this.kinds = table.numbers(NumberField.SPAN_KIND);
         this.spanOutcomes = SpanOutcomes.of(table);
         this.entersService = entriesOf(table, parents);

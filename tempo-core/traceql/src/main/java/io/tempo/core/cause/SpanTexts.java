@@ -172,7 +172,7 @@ final class SpanTexts {
 
     String operation(int span) {
         if (operations == null) {
-            operations = new Operations(table);
+            operations = Operations.of(table);
         }
         return operations.of(span);
     }

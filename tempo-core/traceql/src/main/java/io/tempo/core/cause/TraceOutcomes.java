@@ -31,20 +31,26 @@ public final class TraceOutcomes {
                                                     : outcome.word())
                             .toArray(String[]::new));
 
+    private record Found(StringColumn column) {}
+
     private TraceOutcomes() {}
 
     /** Gives a table the outcome of each of its traces, which the caller has found anyway. */
     public static void offer(TraceTable table, Outcome[] outcomes) {
-        table.traceOutcomes(
+        table.derived(
+                Found.class,
                 () ->
-                        new StringColumn(
-                                Arrays.stream(outcomes).mapToInt(Outcome::ordinal).toArray(),
-                                WORDS));
+                        new Found(
+                                new StringColumn(
+                                        Arrays.stream(outcomes)
+                                                .mapToInt(Outcome::ordinal)
+                                                .toArray(),
+                                        WORDS)));
     }
 
     /** A column with a row for each trace. */
     public static StringColumn of(TraceTable table) {
-        return table.traceOutcomes(() -> compute(table));
+        return table.derived(Found.class, () -> new Found(compute(table))).column;
     }
 
     private static StringColumn compute(TraceTable table) {

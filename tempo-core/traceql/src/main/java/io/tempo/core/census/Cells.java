@@ -13,11 +13,21 @@ public final class Cells {
     private static final int BIN_BITS = 8;
     private static final int COUNT_BITS = Long.SIZE - 1 - STEP_BITS - BIN_BITS;
     private static final long MAX_COUNT = (1L << COUNT_BITS) - 1;
+    private static final int RECENT_SLOTS = 512;
+    private static final int COMPACTIONS_BEFORE_CACHE = 12;
 
     /** Step, bin and count in one number, so that a plain sort brings equal cells together. */
     private long[] entries = new long[4];
 
     private int size;
+
+    /**
+     * By the hash of a cell, where it was last added; null while there are few. This saves most
+     * sorting.
+     */
+    private int[] recent;
+
+    private int compactions;
 
     /** Takes counts. A cell with a very large count comes several times. */
     public interface Visitor {
@@ -37,6 +47,15 @@ public final class Cells {
 
     void add(long step, int bin, long count) {
         long cell = (step << BIN_BITS | bin) << COUNT_BITS;
+        int slot = (int) (31 * step + 257 * bin) & (RECENT_SLOTS - 1);
+        if (recent != null
+                && recent[slot] < size
+                && count <= MAX_COUNT
+                && (entries[recent[slot]] & ~MAX_COUNT) == cell
+                && ((entries[recent[slot]] + count) & ~MAX_COUNT) == cell) {
+            entries[recent[slot]] += count;
+            return;
+        }
         for (long left = count; left > 0; left -= MAX_COUNT) {
             if (size == entries.length) {
                 compact();
@@ -44,8 +63,15 @@ public final class Cells {
                         size > entries.length / 2
                                 ? Arrays.copyOf(entries, 2 * entries.length)
                                 : entries;
+                recent =
+                        recent == null && ++compactions == COMPACTIONS_BEFORE_CACHE
+                                ? new int[RECENT_SLOTS]
+                                : recent;
             }
             append(cell | Math.min(left, MAX_COUNT));
+        }
+        if (recent != null && count > 0) {
+            recent[slot] = size - 1;
         }
     }
 
@@ -110,6 +136,7 @@ public final class Cells {
     }
 
     long memoryBytes() {
-        return (long) Long.BYTES * entries.length;
+        return (long) Long.BYTES * entries.length
+                + (recent == null ? 0 : Integer.BYTES * RECENT_SLOTS);
     }
 }

@@ -147,11 +147,11 @@ public final class CensusTaker {
         adjustedCounts = new double[traceStates.strings().size()];
         traceOutcomes = new Outcome[table.traceCount()];
         services = new Services(table);
-        operations = Suppliers.memoize(() -> new Operations(table));
+        operations = Suppliers.memoize(() -> Operations.of(table));
         dependencies = Suppliers.memoize(() -> new Dependencies(table, new NameList()));
-        parents = Suppliers.memoize(() -> new ParentResolver(table).parents());
+        parents = Suppliers.memoize(() -> ParentResolver.parentsOf(table));
         background = Suppliers.memoize(() -> new Background(table));
-        targets = Suppliers.memoize(() -> new Calls(table, parents.get()).targets());
+        targets = Suppliers.memoize(() -> Calls.of(table).targets());
     }
 
     /** The second at which a span counts, in unix time. */

@@ -129,7 +129,7 @@ public final class Dependencies {
     /** Whether a span calls a database. Some drivers name no system when a statement fails. */
     public boolean isDatabase(int span) {
         return systems.applyAsInt(span) != NONE
-                || (address(span) == NONE && statements.applyAsInt(span) != NONE);
+                || (statements.applyAsInt(span) != NONE && address(span) == NONE);
     }
 
     private int address(int span) {

@@ -67,7 +67,12 @@ public final class Operations {
     /** By server span; null until one lacks a route of its own. */
     private int[] routesBelow;
 
-    public Operations(TraceTable table) {
+    /** The operations of a table. */
+    public static Operations of(TraceTable table) {
+        return table.derived(Operations.class, () -> new Operations(table));
+    }
+
+    private Operations(TraceTable table) {
         this.table = table;
         StringColumn sent = table.strings(StringField.SPAN_NAME);
         kinds = table.numbers(NumberField.SPAN_KIND);
@@ -128,7 +133,7 @@ public final class Operations {
             if (route == NONE) {
                 continue;
             }
-            parents = parents == null ? new ParentResolver(table).parents() : parents;
+            parents = parents == null ? ParentResolver.parentsOf(table) : parents;
             int above = parents[span];
             for (int depth = 0; above >= 0 && isInner(above) && depth < MAX_ROUTE_DEPTH; depth++) {
                 above = parents[above];

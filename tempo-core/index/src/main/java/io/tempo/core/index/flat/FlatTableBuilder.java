@@ -150,7 +150,7 @@ final class FlatTableBuilder {
     }
 
     private void addParents(TraceTable table) {
-        int[] parents = new ParentResolver(table).parents();
+        int[] parents = ParentResolver.parentsOf(table).clone();
         long[] numbered = table.numbers(NumberField.SPAN_NESTED_SET_PARENT);
         // The operator ">" relates no spans that have no numbers.
         Arrays.setAll(parents, span -> numbered[span] > 0 ? parents[span] : -1);

@@ -132,7 +132,7 @@ final class ViewBuilder {
                                     ? NumberField.SPAN_DURATION
                                     : NumberField.TRACE_DURATION);
             this.firstSpan = table.traceSpanStart();
-            this.operations = view == View.OPERATIONS ? new Operations(table) : null;
+            this.operations = view == View.OPERATIONS ? Operations.of(table) : null;
             this.meeting = Bits.none(table.spanCount());
             dimensions.stream()
                     .filter(dimension -> !(dimension.expression() instanceof Field))

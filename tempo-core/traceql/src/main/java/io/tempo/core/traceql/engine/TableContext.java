@@ -78,7 +78,7 @@ final class TableContext {
     /** The parent of each span, or -1. */
     int[] parents() {
         if (parents == null) {
-            parents = new ParentResolver(table).parents();
+            parents = ParentResolver.parentsOf(table);
         }
         return parents;
     }
@@ -93,7 +93,7 @@ final class TableContext {
     private StringColumn compute(Column.Computed column) {
         return switch (column) {
             case TRACE_OUTCOME -> TraceOutcomes.of(table);
-            case OPERATION -> new Operations(table).column();
+            case OPERATION -> Operations.of(table).column();
             case SERVICE -> new Services(table).column(spanCount(), span -> span);
             case PARENT_SERVICE -> new Services(table).column(spanCount(), span -> parents()[span]);
             case CALL_TARGET -> calls().targets();
@@ -103,7 +103,7 @@ final class TableContext {
 
     private Calls calls() {
         if (calls == null) {
-            calls = new Calls(table, parents());
+            calls = Calls.of(table);
         }
         return calls;
     }
