@@ -285,7 +285,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
 
     @Override
     public RecentView open(TenantId tenant) {
-        return open(tenant, block -> false, List.of());
+        List<String> missing = missing(tenant, List.of());
+        return tenants.find(tenant).map(live -> live.openShared(missing)).orElseGet(() -> tenants.open(tenant, _ -> false, missing));
     }
 
     /**
@@ -294,12 +295,16 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
      * @param doubts further reasons to report the view as incomplete
      */
     RecentView open(TenantId tenant, Predicate<UUID> stored, List<String> doubts) {
-        // Asked first: a segment that is replayed in between is reported as missing, not lost.
+        return tenants.open(tenant, stored, missing(tenant, doubts));
+    }
+
+    /** Asked before a view is opened: a segment that is replayed in between is reported as missing, not lost. */
+    private List<String> missing(TenantId tenant, List<String> doubts) {
         List<String> missing = new ArrayList<>(doubts);
         if (recovery != null) {
             missing.addAll(recovery.missing(tenant));
         }
-        return tenants.open(tenant, stored, missing);
+        return missing;
     }
 
     /** The ids of a tenant's local blocks that were copied to object storage, as a new set. */

@@ -32,6 +32,7 @@ import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -50,6 +51,11 @@ final class LiveTenant {
     /** Bounds the look-ups for a span, and the open files, where segments are small. */
     private static final int MAX_DRAINING = 8;
 
+    /** To make a table of so many bytes of spans takes longer than the requests of a page are apart. */
+    private static final long SHARED_BYTES = 64 << 20;
+
+    private static final Duration SHARING_WAIT = Duration.ofMillis(50);
+
     private final LiveContext context;
     private final TenantId id;
     private final LiveStoreMetrics.OfTenant metrics;
@@ -63,6 +69,7 @@ final class LiveTenant {
     private final List<Segment> cut = new ArrayList<>();
 
     private final HeldBlocks blocks = new HeldBlocks(lock);
+    private final Gathering openings = new Gathering(lock);
     private final ArrivalLog arrivals = new ArrivalLog();
     private final DedicatedColumnChoice dedicatedColumns = new DedicatedColumnChoice();
     private final HeadSize headSize;
@@ -660,6 +667,12 @@ final class LiveTenant {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** As {@link #open}, of all sections. With many spans in memory, queries that begin together get the same snapshots, and so share their tables. */
+    RecentView openShared(List<String> missing) {
+        Supplier<RecentView> view = () -> open(_ -> false, missing);
+        return memoryBytes < SHARED_BYTES ? view.get() : openings.run(SHARING_WAIT, view);
     }
 
     /** A segment as it is now, or its block; empty if neither is here any more. */
