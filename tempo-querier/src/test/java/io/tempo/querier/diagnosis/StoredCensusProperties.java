@@ -237,7 +237,7 @@ class StoredCensusProperties {
                         switch (KeyValues.text(
                                 one.getResource().getAttributesList(), "service.name")) {
                             case "cdn" -> 0;
-                            case "stock" -> 2 * random.nextInt(2);
+                            case "stock" -> 2L * random.nextInt(2);
                             default -> 1;
                         });
         ChangeReport changes =

@@ -47,7 +47,7 @@ public final class Cells {
 
     void add(long step, int bin, long count) {
         long cell = (step << BIN_BITS | bin) << COUNT_BITS;
-        int slot = (int) (31 * step + 257 * bin) & (RECENT_SLOTS - 1);
+        int slot = (int) (31 * step + 257L * bin) & (RECENT_SLOTS - 1);
         if (recent != null
                 && recent[slot] < size
                 && count <= MAX_COUNT
