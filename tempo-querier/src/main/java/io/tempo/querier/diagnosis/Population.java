@@ -230,7 +230,7 @@ public final class Population {
     }
 
     /** How many traces of the selection each trace of the census stands for. */
-    double weight() {
+    public double weight() {
         return weight;
     }
 

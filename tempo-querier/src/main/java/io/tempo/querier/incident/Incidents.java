@@ -6,6 +6,7 @@ import io.tempo.core.names.Operations;
 import io.tempo.querier.diagnosis.ChangeReport;
 import io.tempo.querier.diagnosis.ChangeReport.Finding;
 import io.tempo.querier.diagnosis.Changes;
+import io.tempo.querier.diagnosis.Count;
 import io.tempo.querier.diagnosis.ErrorGroups;
 import io.tempo.querier.diagnosis.ErrorReport;
 import io.tempo.querier.diagnosis.Figures;
@@ -183,7 +184,7 @@ public final class Incidents {
             if (cause.isPresent()) {
                 leading.get(cause.get()).consequences().add(finding.text());
             } else if (suspect.filter(alike::contains).isPresent() && !isKnown(finding, period)) {
-                leading.put(finding, incident(finding, suspect.get(), times));
+                leading.put(finding, incident(finding, suspect.get(), times, report.current()));
                 found.add(new Found(suspect.get().period(), leading.get(finding)));
             } else {
                 continue;
@@ -220,7 +221,8 @@ public final class Incidents {
                 : isSameService || path.isInLineWith(causePath);
     }
 
-    private Incident incident(Finding finding, Suspect suspect, Comparison times)
+    private Incident incident(
+            Finding finding, Suspect suspect, Comparison times, ChangeReport.Side compared)
             throws InterruptedException {
         Period period = suspect.period();
         long start = millis(period.from());
@@ -252,7 +254,7 @@ public final class Incidents {
                 isOngoing,
                 finding.before(),
                 finding.after(),
-                suspect.inside(),
+                requestsOf(suspect, compared, end - start),
                 !population.isCounted()
                         || suspect.error().filter(ErrorReport.Group::estimated).isPresent(),
                 suspect.error().map(Incidents::causeOf).orElse(null),
@@ -262,6 +264,22 @@ public final class Incidents {
                 finding.query(),
                 suspect.error().map(Incidents::exampleOf).orElse(finding.example()),
                 times);
+    }
+
+    /**
+     * Errors are counted for the selection. Calls are those of the census, which may have only a
+     * sample of the selection, or all traces; the comparison tells how many the selection has.
+     */
+    private long requestsOf(Suspect suspect, ChangeReport.Side compared, long millis) {
+        if (suspect.error().isPresent() || population.isCounted()) {
+            return suspect.inside();
+        }
+        // The last second of a side is included.
+        double traces =
+                (double) compared.sample().total()
+                        * millis
+                        / (compared.endUnixMs() - compared.startUnixMs() + 1000);
+        return Count.of(Math.min(traces, suspect.inside() * population.weight()), false).rounded();
     }
 
     private static ChangeReport.Example exampleOf(ErrorReport.Group group) {

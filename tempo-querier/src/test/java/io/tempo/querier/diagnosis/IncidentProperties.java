@@ -123,6 +123,33 @@ class IncidentProperties {
     }
 
     @Example
+    void aDelayCountsOnlyTheRequestsOfTheQuery() throws Exception {
+        // The first is rare enough to be searched for, the second is in the stored sample.
+        assertRequestsOfShop(30, 120);
+        assertRequestsOfShop(200, 200);
+    }
+
+    private static void assertRequestsOfShop(int shops, int others) throws Exception {
+        SpanSource source = new SpanSource();
+        for (int step = 0; step < 16; step++) {
+            Call stock = server("stock", step >= 8 && step < 13 ? 200 : 5);
+            source.add(1200 + 60 * step, shops, server("shop", 5, stock))
+                    .add(1200 + 60 * step, others, server("app", 5, stock));
+        }
+        Selection shop = Selection.of("{ resource.service.name = `shop` }", 1200, 1199 + 16 * 60);
+
+        IncidentReport report =
+                source.inBlocks(_ -> 0).ask(traces -> Incidents.find(traces, shop, 60));
+
+        assertThat(report.incidents())
+                .singleElement()
+                .satisfies(
+                        one ->
+                                assertThat(one.requests())
+                                        .isCloseTo(5L * shops, within(3L * shops / 2)));
+    }
+
+    @Example
     void anIncidentHidesNoneInTheNextStep() throws Exception {
         SpanSource source = new SpanSource();
         for (int step = 0; step < 20; step++) {
