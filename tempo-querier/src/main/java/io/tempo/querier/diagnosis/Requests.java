@@ -149,7 +149,11 @@ public final class Requests {
                 failed.rounded(),
                 withErrors.rounded(),
                 lacksRoots,
-                List.copyOf(Maps.filterValues(figures, Count::isEstimate).keySet()),
+                // If only some of the traces were examined, the others may have errors.
+                List.copyOf(
+                        Maps.filterValues(
+                                        figures, one -> one.isEstimate() || population.weight() > 1)
+                                .keySet()),
                 1000 * plan.startSecond(),
                 1000 * plan.stepSeconds(),
                 cells.cellSet().stream()

@@ -179,6 +179,22 @@ class StoredCensusProperties {
     }
 
     @Example
+    void noErrorAmongTheExaminedTracesIsAnEstimate() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(NOW, 40_000, server("web", 1))
+                        .add(NOW, 400, server("web", 1).with("coupon", "spring"))
+                        .inBlocks(_ -> 0);
+        Selection spring =
+                Selection.of(
+                        "{ span.coupon = `spring` }", RANGE.startSeconds(), RANGE.endSeconds());
+
+        RequestReport report = source.ask(traces -> Requests.count(traces, spring, 10));
+
+        assertThat(report.estimated()).contains("failedRequests", "requestsWithErrors");
+    }
+
+    @Example
     void aRareQueryExaminesABoundedNumberOfItsTraces() throws Exception {
         SpanSource source =
                 new SpanSource()
