@@ -104,7 +104,7 @@ final class Drawing {
                                                         tally,
                                                         tally.members(),
                                                         1,
-                                                        population.weight())
+                                                        population.weight(stratum.kind()))
                                                 .first(size));
                             }
                         });

@@ -4,6 +4,7 @@ import com.google.common.collect.Maps;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.census.Census;
+import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.StratumMember;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -80,13 +82,20 @@ public final class Population {
         FOUND
     }
 
+    /**
+     * How many traces of the selection each one stands for, in the strata of errors and in the
+     * others.
+     */
+    private record Weights(double others, double errors) {
+        static final Weights NONE = new Weights(1, 1);
+    }
+
     private final TraceSource source;
     private final Selection selection;
     private final Census census;
     private final Basis basis;
 
-    /** How many traces each one of the census stands for. */
-    private final double weight;
+    private final Weights weights;
 
     private final Population stored;
     private Population everything;
@@ -97,13 +106,13 @@ public final class Population {
             Selection selection,
             Census census,
             Basis basis,
-            double weight,
+            Weights weights,
             Population stored) {
         this.source = source;
         this.selection = selection;
         this.census = census;
         this.basis = basis;
-        this.weight = weight;
+        this.weights = weights;
         this.stored = stored == null ? this : stored;
     }
 
@@ -119,12 +128,13 @@ public final class Population {
                     .forEach(kind -> members.put(kind, MEMBERS.get(kind)));
         }
         Census census = source.census(selection.plan(stepSeconds, members), Optional.empty());
-        return new Population(source, selection.everything(), census, Basis.STORED, 1, null)
+        return new Population(
+                        source, selection.everything(), census, Basis.STORED, Weights.NONE, null)
                 .narrowed(selection);
     }
 
     private Population narrowed(Selection wanted) throws InterruptedException {
-        Population all = new Population(source, wanted, census, Basis.STORED, 1, this);
+        Population all = new Population(source, wanted, census, Basis.STORED, Weights.NONE, this);
         if (census.tallies().isEmpty()) {
             return all;
         }
@@ -145,18 +155,44 @@ public final class Population {
         if (found == null) {
             return scanned();
         }
-        double traces =
+        if (found.size() <= EXAMINED_TRACES) {
+            return new Population(
+                    source,
+                    selection,
+                    source.census(census.plan(), selection.query(), found),
+                    Basis.FOUND,
+                    Weights.NONE,
+                    stored);
+        }
+        double each =
                 found.size() < COUNTED_TRACES
-                        ? found.size()
-                        : (COUNTED_TRACES - 1) / found.getLast().lot();
-        List<StratumMember> examined = found.subList(0, Math.min(EXAMINED_TRACES, found.size()));
+                        ? 1
+                        : (COUNTED_TRACES - 1) / found.getLast().lot() / COUNTED_TRACES;
+        // Failed traces are examined apart, or a few of them would be missed.
+        List<StratumMember> failed = source.withErrors(found, selection);
+        Census both = new Census(census.plan());
+        both.add(censusOf(kind -> kind != Kind.ERROR, found.subList(0, EXAMINED_TRACES)));
+        both.add(
+                censusOf(
+                        kind -> kind == Kind.ERROR,
+                        failed.stream().limit(TESTED_MEMBERS).toList()));
         return new Population(
                 source,
                 selection,
-                source.census(census.plan(), selection.query(), examined),
+                both,
                 Basis.FOUND,
-                Math.max(1, traces / EXAMINED_TRACES),
+                new Weights(
+                        each * found.size() / EXAMINED_TRACES,
+                        each * Math.max(1, (double) failed.size() / TESTED_MEMBERS)),
                 stored);
+    }
+
+    private Census censusOf(Predicate<Kind> kinds, List<StratumMember> traces)
+            throws InterruptedException {
+        CensusPlan all = census.plan();
+        CensusPlan plan =
+                selection.plan(all.stepSeconds(), Maps.filterKeys(all.members(), kinds::test));
+        return traces.isEmpty() ? new Census(plan) : source.census(plan, selection.query(), traces);
     }
 
     /**
@@ -190,7 +226,7 @@ public final class Population {
                         selection,
                         source.census(census.plan(), Optional.of(selection.query())),
                         Basis.SCANNED,
-                        1,
+                        Weights.NONE,
                         stored);
     }
 
@@ -229,9 +265,9 @@ public final class Population {
         return basis == Basis.FOUND;
     }
 
-    /** How many traces of the selection each trace of the census stands for. */
-    public double weight() {
-        return weight;
+    /** How many traces of the selection each trace in a kind of strata stands for. */
+    public double weight(Kind kind) {
+        return kind == Kind.ERROR ? weights.errors : weights.others;
     }
 
     /**
@@ -239,7 +275,7 @@ public final class Population {
      * their number.
      */
     public boolean isCounted() {
-        return isScanned() ? weight == 1 : selection.isEverything();
+        return isScanned() ? weights.others == 1 : selection.isEverything();
     }
 
     /**
@@ -374,14 +410,10 @@ public final class Population {
                     "There are thousands of different errors, so rare ones may be missing. Choose a"
                             + " shorter time to see all.");
         }
-        if (weight > 1) {
+        if (weights.errors > 1) {
             warnings.add(
-                    "Of about %s that the query finds, %d were examined, so rare errors may be missing. Choose a shorter time to see all."
-                            .formatted(
-                                    Figures.count(
-                                            Count.of(weight * EXAMINED_TRACES, false).rounded(),
-                                            "trace"),
-                                    EXAMINED_TRACES));
+                    "Only a sample of the failed traces of this query was examined, so rare errors"
+                            + " may be missing. Choose a shorter time to see all.");
         }
         if (isWeighted()) {
             warnings.add(

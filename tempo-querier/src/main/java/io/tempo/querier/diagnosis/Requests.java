@@ -149,10 +149,13 @@ public final class Requests {
                 failed.rounded(),
                 withErrors.rounded(),
                 lacksRoots,
-                // If only some of the traces were examined, the others may have errors.
+                // If only some of the traces were searched for errors, the others may have some.
                 List.copyOf(
                         Maps.filterValues(
-                                        figures, one -> one.isEstimate() || population.weight() > 1)
+                                        figures,
+                                        one ->
+                                                one.isEstimate()
+                                                        || population.weight(Kind.ERROR) > 1)
                                 .keySet()),
                 1000 * plan.startSecond(),
                 1000 * plan.stepSeconds(),

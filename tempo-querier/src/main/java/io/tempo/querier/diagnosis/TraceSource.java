@@ -5,8 +5,10 @@ import io.tempo.core.census.Census;
 import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.StratumMember;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TracePosition;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.MetricsAnswer;
@@ -21,6 +23,8 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The traces that one caller may read, as they were at one moment. Calls block, and fail as those
@@ -84,6 +88,27 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
                                                 0,
                                                 Figures.unixMillis(one.startNanos()) / 1000))
                         .toList());
+    }
+
+    /** Those of some traces that have a span with an error, in the same order. */
+    List<StratumMember> withErrors(List<StratumMember> traces, Selection range)
+            throws InterruptedException {
+        Selection errors =
+                range.everything()
+                        .spans("{ " + SpanOutcome.ANY_ERROR + " }")
+                        .withHints("order=\"random\"");
+        Set<TraceId> failed =
+                queries
+                        .positions(
+                                task(new Search(errors, 1, 1))
+                                        .only(
+                                                traces.stream()
+                                                        .map(StratumMember::trace)
+                                                        .collect(Collectors.toSet())))
+                        .stream()
+                        .map(TracePosition::traceId)
+                        .collect(Collectors.toSet());
+        return traces.stream().filter(one -> failed.contains(one.trace())).toList();
     }
 
     /** Takes the census of those of some traces that a query finds. */

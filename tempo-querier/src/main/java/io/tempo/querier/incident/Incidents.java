@@ -135,7 +135,9 @@ public final class Incidents {
                                         .thenComparingDouble(one -> -one.period().score()))
                         .collect(Collectors.toCollection(ArrayList::new));
         List<Suspect> all = List.copyOf(open);
-        for (int compared = 0; !open.isEmpty() && compared < MAX_COMPARISONS; compared++) {
+        // The traces of a rare query are read from the blocks, for each side again.
+        int most = population.isRare() ? 1 : MAX_COMPARISONS;
+        for (int compared = 0; !open.isEmpty() && compared < most; compared++) {
             Period period = open.getFirst().period();
             List<Suspect> alike =
                     open.stream().filter(one -> one.period().resembles(period)).toList();
@@ -279,7 +281,8 @@ public final class Incidents {
                 (double) compared.sample().total()
                         * millis
                         / (compared.endUnixMs() - compared.startUnixMs() + 1000);
-        return Count.of(Math.min(traces, suspect.inside() * population.weight()), false).rounded();
+        return Count.of(Math.min(traces, suspect.inside() * population.weight(Kind.INNER)), false)
+                .rounded();
     }
 
     private static ChangeReport.Example exampleOf(ErrorReport.Group group) {

@@ -151,8 +151,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     /**
-     * A search that finds all of some traces that match, with one span of each span set. Only the
-     * frontends of earlier versions ask for it.
+     * A search that finds all of some traces that match, with one span of each span set. 
      *
      * @param traces not empty
      */

@@ -179,7 +179,7 @@ class StoredCensusProperties {
     }
 
     @Example
-    void noErrorAmongTheExaminedTracesIsAnEstimate() throws Exception {
+    void noErrorAmongTheTracesOfARareQueryIsExact() throws Exception {
         SpanSource source =
                 new SpanSource()
                         .add(NOW, 40_000, server("web", 1))
@@ -191,7 +191,7 @@ class StoredCensusProperties {
 
         RequestReport report = source.ask(traces -> Requests.count(traces, spring, 10));
 
-        assertThat(report.estimated()).contains("failedRequests", "requestsWithErrors");
+        assertThat(report.estimated()).containsExactly("requests", "cells");
     }
 
     @Example
@@ -199,8 +199,9 @@ class StoredCensusProperties {
         SpanSource source =
                 new SpanSource()
                         .add(NOW, 40_000, server("web", 1))
-                        .add(NOW, 350, order("", "", "").with("coupon", "spring"))
-                        .add(NOW, 150, order("sold out", "", "").with("coupon", "spring"))
+                        .add(NOW, 439, order("", "", "").with("coupon", "spring"))
+                        .add(NOW, 60, order("sold out", "", "").with("coupon", "spring"))
+                        .add(NOW, 1, order("", "", "no such address").with("coupon", "spring"))
                         .add(NOW, 10, order("", "", "").with("coupon", "winter"))
                         .add(NOW, 110, order("", "no model", "").with("coupon", "winter"));
         source.inBlocks(
@@ -219,17 +220,17 @@ class StoredCensusProperties {
         ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, spring, 10));
         RequestReport few = source.ask(traces -> Requests.count(traces, winter, 10));
 
-        assertThat(many.requests()).isEqualTo(500);
-        assertThat(many.estimated()).contains("requests", "failedRequests");
-        assertThat(many.failedRequests())
-                .isCloseTo(150, withinPercentage(25))
-                .isEqualTo(errors.failedRequests());
-        assertThat(errors.warnings()).singleElement().asString().startsWith("Of about 500 traces");
+        assertThat(many.requests()).isCloseTo(500, withinPercentage(5));
+        assertThat(many.estimated()).containsExactly("requests", "cells");
+        assertThat(many.failedRequests()).isEqualTo(61).isEqualTo(errors.failedRequests());
+        assertThat(errors.groups())
+                .extracting(ErrorReport.Group::failed, ErrorReport.Group::estimated)
+                .containsExactlyInAnyOrder(tuple(60L, false), tuple(1L, false));
         assertThat(map(source, spring).edges())
                 .hasSize(3)
                 .allSatisfy(
                         edge -> {
-                            assertThat(edge.calls()).isEqualTo(500);
+                            assertThat(edge.calls()).isCloseTo(500, withinPercentage(5));
                             assertThat(edge.estimated()).isTrue();
                         });
         assertThat(few.requests()).isEqualTo(120);
