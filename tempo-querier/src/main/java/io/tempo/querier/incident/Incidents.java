@@ -257,7 +257,7 @@ public final class Incidents {
                         || suspect.error().filter(ErrorReport.Group::estimated).isPresent(),
                 suspect.error().map(Incidents::causeOf).orElse(null),
                 finding.shared(),
-                releases.near(finding.service(), period.from()).orElse(null),
+                releases.near(finding.service(), finding.shared(), period.from()).orElse(null),
                 new ArrayList<>(),
                 finding.query(),
                 suspect.error().map(Incidents::exampleOf).orElse(finding.example()),

@@ -5,13 +5,17 @@ import io.tempo.core.names.Services;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.diagnosis.ErrorImpact;
 import io.tempo.querier.diagnosis.TraceSource;
 
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds the version of a service that appeared when an incident began. Not thread-safe. */
@@ -19,12 +23,15 @@ final class Releases {
 
     private static final String VERSION = "resource.service.version";
 
+    /** With or without ".name", as the conventions have had both. */
+    private static final String ENVIRONMENT = "resource.deployment.environment";
+
     /** A rollout takes a while to do harm. */
     private static final int LEAD_STEPS = 3;
 
     private final TraceSource source;
     private final TimeAxis axis;
-    private List<Series> versions;
+    private final Map<String, List<Series>> versionsByCondition = new HashMap<>();
 
     Releases(TraceSource source, CensusPlan plan) {
         this.source = source;
@@ -33,15 +40,23 @@ final class Releases {
         this.axis = new TimeAxis(start, start + step * plan.steps(), step, true);
     }
 
-    /** By the name of the service in answers. */
-    Optional<IncidentReport.Release> near(String service, int step) throws InterruptedException {
+    /**
+     * By the name of the service in answers.
+     *
+     * @param shared what the calls of the incident have in common, such as their environment
+     */
+    Optional<IncidentReport.Release> near(String service, List<ErrorImpact.Field> shared, int step)
+            throws InterruptedException {
+        String environment = environmentIn(shared);
+        List<Series> versions = versionsByCondition.get(environment);
         if (versions == null) {
             versions =
                     source.metrics(
-                                    "{ (kind = server || kind = consumer || nestedSetParent < 0) && %s != nil } | count_over_time() by (span:service, %s) with (join=false)"
-                                            .formatted(VERSION, VERSION),
+                                    "{ (kind = server || kind = consumer || nestedSetParent < 0) && %s != nil%s } | count_over_time() by (span:service, %s) with (join=false)"
+                                            .formatted(VERSION, environment, VERSION),
                                     axis)
                             .series();
+            versionsByCondition.put(environment, versions);
         }
         List<Series> own =
                 versions.stream()
@@ -69,6 +84,26 @@ final class Releases {
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * A condition for the environment that sets an incident apart, which gets a version at its own
+     * time. Without one it is empty, so that the rollups can answer.
+     */
+    private static String environmentIn(List<ErrorImpact.Field> shared) {
+        return shared.stream()
+                .filter(
+                        field ->
+                                field.key().startsWith(ENVIRONMENT)
+                                        && field.distinctive()
+                                        && field.distinct() == 1)
+                .filter(field -> field.values().getFirst().literal() != null)
+                .map(
+                        field ->
+                                " && %s = %s"
+                                        .formatted(
+                                                field.key(), field.values().getFirst().literal()))
+                .collect(Collectors.joining());
     }
 
     private static int firstStep(Series series) {

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
@@ -30,6 +31,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 
 /** The incidents of the demo shop, solved through the API, the command line and MCP. */
 class DiagnosisTest {
@@ -268,6 +270,50 @@ class DiagnosisTest {
         assertThat(told.path("text").asText()).isEqualTo(text);
         assertThat(Instant.parse(told.path("start").asText()).toEpochMilli())
                 .isEqualTo(outage.path("startUnixMs").asLong());
+    }
+
+    @Test
+    void anIncidentNamesTheReleaseOfItsOwnEnvironment() throws Exception {
+        ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
+        for (int i = 0; i < 1200; i++) {
+            int minute = i / 20;
+            boolean isProduction = i % 2 == 0;
+            // Staging has 8.1 half an hour sooner, and goes on to 8.2 as production gets 8.1.
+            int release = (minute >= 45 ? 1 : 0) + (!isProduction && minute >= 15 ? 1 : 0);
+            long start = ago(300).plusSeconds(3L * i).toEpochMilli() * 1_000_000;
+            long millis = (isProduction && release == 1 ? 200 : 20) + i % 5;
+            ResourceSpans.Builder resource = request.addResourceSpansBuilder();
+            Map.of(
+                            "service.name",
+                            "basket",
+                            "service.version",
+                            "8." + release,
+                            "deployment.environment.name",
+                            isProduction ? "production" : "staging")
+                    .forEach(
+                            (key, value) ->
+                                    resource.getResourceBuilder()
+                                            .addAttributesBuilder()
+                                            .setKey(key)
+                                            .getValueBuilder()
+                                            .setStringValue(value));
+            resource.addScopeSpansBuilder()
+                    .addSpansBuilder()
+                    .setTraceId(spanId(i).concat(spanId(i)))
+                    .setSpanId(spanId(i))
+                    .setName("GET /basket")
+                    .setKind(Span.SpanKind.SPAN_KIND_SERVER)
+                    .setStartTimeUnixNano(start)
+                    .setEndTimeUnixNano(start + millis * 1_000_000);
+        }
+        tempo.send(TempoClient.OTLP, request.build().toByteArray());
+
+        String production = parameter("q", "{ .deployment.environment.name = `production` }");
+        JsonNode release =
+                client.json("/api/incidents?" + minutes(300, 240) + production)
+                        .at("/incidents/0/release");
+        assertThat(release.path("version").asText()).isEqualTo("8.1");
+        assertThat(release.path("previous").asText()).isEqualTo("8.0");
     }
 
     @Test
