@@ -135,8 +135,6 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
   );
 }
 
-
-
 /** A bar for each step of the range. */
 function Trend({ counts, range }: { counts: number[]; range: Range }) {
   const most = Math.max(...counts);

@@ -263,9 +263,9 @@ export function DurationChart({
   );
 }
 
-/** Powers of ten, or more where there is room. */
+/** Powers of ten of seconds, minutes and hours, or more where there is room. */
 function levels(least: number, most: number): number[] {
-  const powers = Array.from({ length: 15 }, (_, power) => 10 ** power);
+  const powers = [...Array.from({ length: 11 }, (_, power) => 10 ** power), 60e9, 600e9, 3600e9, 36_000e9];
   const fitting = (values: number[]) => values.filter((value) => value >= least && value <= most);
   return fitting(powers).length > 1
     ? fitting(powers)

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 
 import type { Incident, Incidents } from '../../api/incidents';
 import { visible } from '../../api/values';
@@ -9,6 +9,7 @@ import { later } from '../../parts/later';
 import { Problem, Warnings } from '../../parts/Parts';
 import { withoutScope } from '../../parts/ShareCard';
 import type { Answer } from '../../state/answer';
+import { rangeOf } from '../../state/range';
 import { change, linkTo, type View } from '../../state/url';
 
 const ErrorDetails = later(() => import('../errors/ErrorDetails').then((view) => view.ErrorDetails));
@@ -92,7 +93,9 @@ function Lines({ incident }: { incident: Incident }) {
 
 /** The group of errors that an incident's line has opened, in the time of the incident. */
 export function OpenIncident({ incident, view }: { incident: Incident; view: View }) {
-  const start = Math.floor(incident.startUnixMs / 1000);
+  const pageStart = useMemo(() => rangeOf(view).start, [view.since, view.start, view.end]);
+  // What fails from its first call on has no errors before. Its span counts where it starts, which may be much earlier.
+  const start = Math.min(Math.floor(incident.startUnixMs / 1000), incident.kind === 'failing' ? pageStart : Infinity);
   // A range includes its last second.
   const range = { start, end: Math.max(start + 1, Math.ceil(incident.endUnixMs / 1000) - 1) };
   const during = { start: String(range.start), end: String(range.end) };

@@ -64,6 +64,25 @@ class IncidentsTest {
     }
 
     @Test
+    void theErrorOfALongJobThatFailedOnceOpens(Browser browser) throws Exception {
+        long end = Instant.now().minus(Duration.ofDays(1)).getEpochSecond();
+        Shop shop = new Shop(1);
+        Shop.Made job = shop.root("loader", "export", (end - 1560) * 1_000_000_000, 1_500_000);
+        job.call("loader", "upload", 1_495_000, 4000).fail("quota exceeded", null);
+        job.fail("", null);
+        job.finish();
+        for (int age = 30; age < 3600; age += 30) {
+            shop.root("web", "GET /", (end - age) * 1_000_000_000, 20).finish();
+        }
+        tempo.send(shop.request());
+
+        browser.open(tempo.address("/ui/?start=" + (end - 3600) + "&end=" + end));
+        browser.click(".incident", "quota exceeded");
+        browser.see(".open-incident .impact", "1 request");
+        browser.see(".durations .grid text", "10 min");
+    }
+
+    @Test
     void changesOpenOnTheNewestIncident(Browser browser) {
         browser.open(lastHour + "&p=changes");
         browser.see(".selection option:checked", "More calls in cart");
