@@ -281,7 +281,7 @@ class DiagnosisTest {
             // Staging has 8.1 half an hour sooner, and goes on to 8.2 as production gets 8.1.
             int release = (minute >= 45 ? 1 : 0) + (!isProduction && minute >= 15 ? 1 : 0);
             long start = ago(300).plusSeconds(3L * i).toEpochMilli() * 1_000_000;
-            long millis = (isProduction && release == 1 ? 200 : 20) + i % 5;
+            long millis = (isProduction && release == 1 ? 200L : 20L) + i % 5;
             ResourceSpans.Builder resource = request.addResourceSpansBuilder();
             Map.of(
                             "service.name",
