@@ -132,7 +132,9 @@ function secondsAt(text: string, now: number): number {
   }
   const [isTime, day = fieldText(now / 1000).slice(0, 10), time = '00:00', zone] =
     /^(\d{4}-\d\d-\d\d)?[ T]?(\d\d?:\d\d(?::\d\d)?)?(?:\.\d+)?(Z|[+-]\d\d:\d\d)?$/.exec(text) ?? [];
-  const clock = isTime ? Date.parse(`${day}T${time.replace(/^\d:/, '0$&')}${zone ?? 'Z'}`) : NaN;
+  // Browsers read 30 February as a day in March.
+  const exists = isTime && new Date(day).getUTCDate() === Number(day.slice(8));
+  const clock = exists ? Date.parse(`${day}T${time.replace(/^\d:/, '0$&')}${zone ?? 'Z'}`) : NaN;
   // The second look-up matters in the hours around a change of daylight saving time.
   return Math.floor((zone || Number.isNaN(clock) ? clock : clock - zoneOffset(clock - zoneOffset(clock))) / 1000);
 }

@@ -85,6 +85,8 @@ class ClockTest {
         browser.click(".range option", "From");
         browser.enter(".range [name=from]", "soon");
         browser.see(".range [role=alert]", "soon");
+        browser.enter(".range [name=from]", "2026-02-30");
+        browser.see(".range [role=alert]", "2026-02-30");
         browser.enter(".range [name=from]", "now-2h");
         browser.see(".range option:checked", "Last 2h");
         browser.click("[aria-label=Wider]", "");
