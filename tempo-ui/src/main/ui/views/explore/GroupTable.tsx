@@ -27,18 +27,30 @@ const MOST = 50;
 
 /** Chooses the field of the groups, and which spans count. */
 export function GroupChoices({ view, by, of, range }: { view: View; by: string; of: string; range: Range }) {
-  const { value: names = [] } = useAnswer(() => fieldNames(view.q ?? '', range), [view.q, view.tenant]);
+  // Listing the names reads all attributes of recent spans, which takes longer than the rest of the page.
+  const [isWanted, setWanted] = useState(false);
+  const want = () => setWanted(true);
+  const { value: names = [], running } = useAnswer(
+    async () => (isWanted ? fieldNames(view.q ?? '', range) : []),
+    [isWanted, view.q, view.tenant],
+  );
   const others = names.filter((name) => !COMMON[name] && !NOT_FOR_GROUPS.test(name));
   return (
     <header>
       <label>
         <span>By</span>{' '}
-        <select value={by} onChange={(event) => change({ by: event.currentTarget.value })}>
+        <select
+          value={by}
+          onPointerEnter={want}
+          onFocus={want}
+          onChange={(event) => change({ by: event.currentTarget.value })}
+        >
           {Object.entries(COMMON).map(([value, label]) => (
             <option value={value}>{label}</option>
           ))}
           {!COMMON[by] && !others.includes(by) && <option value={by}>{by}</option>}
           <optgroup label="Attributes">
+            {running && <option disabled>Loading …</option>}
             {others.map((name) => (
               <option value={name}>{visible(name)}</option>
             ))}

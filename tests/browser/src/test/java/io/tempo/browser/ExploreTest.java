@@ -62,6 +62,8 @@ class ExploreTest {
         browser.see(".groups tbody tr:first-child .wrongs", "3 ·");
         browser.see(".groups th:has(.service)", "POST /checkout");
         browser.see(".chart:nth-child(2) .legend", "web · POST /checkout");
+        browser.run("document.querySelector('.groups select').dispatchEvent(new Event('focus'))");
+        browser.see(".groups optgroup option", "span.");
     }
 
     @Test
