@@ -19,6 +19,7 @@ import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
+import io.tempo.core.search.TraceOrder;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.tasks.Warnings;
 import io.tempo.core.traceql.metrics.FlatComparison;
@@ -112,6 +113,11 @@ final class BlockIndexReader {
     FlatComparison.Copies copies(ReadGate gate) {
         Optional<StoredSample> sample = sample(gate);
         return new FlatComparison.Copies() {
+            @Override
+            public double lot(TraceId trace) {
+                return TraceOrder.shareUpTo(trace);
+            }
+
             @Override
             public double share() {
                 return sample.map(stored -> stored.census().plan().leastShare()).orElse(0.0);

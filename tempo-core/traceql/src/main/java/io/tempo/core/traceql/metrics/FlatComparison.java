@@ -5,7 +5,6 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.search.TraceOrder;
 import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntToDoubleFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -47,7 +47,10 @@ public final class FlatComparison {
 
     /** The stored sample of a block. */
     public interface Copies {
-        /** It has all traces whose {@linkplain TraceOrder#shareUpTo lot} is below this. */
+        /** The number from 0 to 1 by which the sample has chosen a trace or not. */
+        double lot(TraceId trace);
+
+        /** It has all traces whose {@link #lot} is below this. */
         double share();
 
         /** Whether {@link #read} has a trace. Very large ones are only in the block. */
@@ -143,9 +146,10 @@ public final class FlatComparison {
      * them all. That reaches further for errors and rare operations. All traces if it has none.
      */
     private int[] draw(int[] traces, Copies copies, int size) {
+        IntToDoubleFunction lots = trace -> copies.lot(rowGroup.traceId(trace));
         double gap = 1;
         for (int trace : traces) {
-            double lot = lot(trace);
+            double lot = lots.applyAsDouble(trace);
             if (lot >= copies.share() && lot < gap && !copies.has(rowGroup.traceId(trace))) {
                 gap = lot;
             }
@@ -153,11 +157,12 @@ public final class FlatComparison {
         double end = gap;
         List<Integer> run =
                 Arrays.stream(traces)
-                        .filter(trace -> lot(trace) < end)
+                        .filter(trace -> lots.applyAsDouble(trace) < end)
                         .boxed()
-                        .sorted(Comparator.comparingDouble(this::lot))
+                        .sorted(Comparator.comparingDouble(lots::applyAsDouble))
                         .toList();
-        long uniform = run.stream().filter(trace -> lot(trace) < copies.share()).count();
+        long uniform =
+                run.stream().filter(trace -> lots.applyAsDouble(trace) < copies.share()).count();
         long count =
                 run.size() == traces.length || run.size() >= uniform + LEAST_RUN
                         ? run.size()
@@ -165,10 +170,6 @@ public final class FlatComparison {
         return count == 0
                 ? traces
                 : run.stream().limit(Math.min(count, size)).mapToInt(Integer::intValue).toArray();
-    }
-
-    private double lot(int trace) {
-        return TraceOrder.shareUpTo(rowGroup.traceId(trace));
     }
 
     private static double sum(double[] weights, int[] traces) {
