@@ -5,9 +5,13 @@ import type { Incident } from '../../api/incidents';
 import type { Release } from '../../api/releases';
 import { visible } from '../../api/values';
 import { axisTime, duration, roundTimes } from '../../parts/format';
+import { later } from '../../parts/later';
 import { useWidth } from '../../parts/Parts';
 import { ReleaseMarks } from '../../parts/ReleaseMarks';
 import type { Selection } from '../../query/selection';
+
+/** What a chart offers for its selection. It is not needed for the first paint. */
+export const SelectionMenu = later(() => import('./SelectionMenu').then((menu) => menu.SelectionMenu));
 
 const HEIGHT = 144;
 const LEFT = 56;

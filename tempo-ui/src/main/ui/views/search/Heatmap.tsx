@@ -2,8 +2,7 @@ import { about, count, duration, time } from '../../parts/format';
 import type { Selection } from '../../query/selection';
 import type { View } from '../../state/url';
 import type { Density } from './density';
-import { DurationChart, type ChartExtras } from './DurationChart';
-import { SelectionMenu } from './SelectionMenu';
+import { DurationChart, SelectionMenu, type ChartExtras } from './DurationChart';
 
 const SHADES = 6;
 const SLICES = 4;

@@ -4,9 +4,8 @@ import { duration } from '../../parts/format';
 import { rangeOf } from '../../state/range';
 import type { View } from '../../state/url';
 import { rowsFor } from './density';
-import { DurationChart, type ChartExtras } from './DurationChart';
+import { DurationChart, SelectionMenu, type ChartExtras } from './DurationChart';
 import { hasFailed, nanosOf, startMillis, traceLink } from './Results';
-import { SelectionMenu } from './SelectionMenu';
 
 const COLUMNS = 60;
 
