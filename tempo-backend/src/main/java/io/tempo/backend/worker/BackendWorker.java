@@ -30,12 +30,6 @@ public final class BackendWorker implements AutoCloseable {
 
     private static final Duration LONGEST_TO_STOP = Duration.ofSeconds(5);
 
-    /** The share of the processors from which a merge yields to other work. */
-    private static final double BUSY = 0.6;
-
-    /** A job lets a burst pass. */
-    private static final int MAX_WAIT_SECONDS = 5;
-
     /** One in this many requests for a job asks for an index job first. */
     private static final int INDEX_TURN = 4;
 
@@ -47,7 +41,7 @@ public final class BackendWorker implements AutoCloseable {
     private final BackoffConfig pauses;
     private final BackoffConfig retries;
     private final Duration timeToFinish;
-    private final DoubleSupplier others;
+    private final LowPriority priority;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final Thread thread;
     private final PeriodicTask heartbeats;
@@ -88,7 +82,7 @@ public final class BackendWorker implements AutoCloseable {
         this.pauses = pauses;
         this.retries = retries;
         this.timeToFinish = timeToFinish;
-        this.others = others;
+        this.priority = new LowPriority(others, this::pause);
         this.thread = Thread.ofPlatform().daemon().name("backend-worker").unstarted(this::work);
         this.heartbeats =
                 new PeriodicTask(
@@ -105,18 +99,15 @@ public final class BackendWorker implements AutoCloseable {
     }
 
     private void work() {
-        boolean hasBacklog = false;
         int without = 0;
         while (!idle(without == 0 ? Duration.ZERO : waitAfter(without))) {
             Optional<BlockJob> job = next();
             if (job.isEmpty()) {
-                without++;
-                hasBacklog = false;
+                priority.wasIdle(waitAfter(++without));
                 continue;
             }
             without = 0;
-            report(job.get(), run(job.get(), hasBacklog));
-            hasBacklog = true;
+            report(job.get(), run(job.get()));
         }
     }
 
@@ -144,6 +135,7 @@ public final class BackendWorker implements AutoCloseable {
         try {
             return stopping.await(time.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
             return true;
         }
     }
@@ -187,22 +179,23 @@ public final class BackendWorker implements AutoCloseable {
         return now.isEmpty() ? Optional.empty() : Optional.of(now);
     }
 
-    /** Only a job that follows a pause lets other work go first, so jobs cannot pile up. */
-    private BlockJobResult run(BlockJob job, boolean hasBacklog) {
+    private BlockJobResult run(BlockJob job) {
         synchronized (this) {
             current = job;
         }
         try {
             boolean indexes = job.kind() == JobKind.INDEX;
-            boolean mayWait = !hasBacklog && (indexes || job.operation() instanceof BlockJob.Merge);
-            if (mayWait && !letOthersGoFirst(job)) {
-                return new BlockJobResult.Returned();
-            }
+            // Somebody waits for a redaction.
+            Runnable pace =
+                    indexes || job.operation() instanceof BlockJob.Merge
+                            ? priority.ofJob(job.inputs().stream().mapToLong(BlockMeta::size).sum())
+                            : () -> {};
             memory.set(indexes ? indexer.heapBytes() : 0);
-            BlockJobResult result = indexes ? indexer.run(job, jobs) : rewriter.run(job);
+            BlockJobResult result =
+                    indexes ? indexer.run(job, jobs, pace) : rewriter.run(job, pace);
             if (result instanceof BlockJobResult.Rewritten(BlockMeta block) && block != null) {
                 memory.set(indexer.heapBytes());
-                indexer.indexNewBlock(block, jobs);
+                indexer.indexNewBlock(block, jobs, pace);
             }
             return result;
         } finally {
@@ -212,18 +205,6 @@ public final class BackendWorker implements AutoCloseable {
                 Thread.interrupted(); // clears an interrupt that arrived after the job
             }
         }
-    }
-
-    /** Waits while the machine is busy; false if the worker is stopped meanwhile. */
-    private boolean letOthersGoFirst(BlockJob job) {
-        long megabytes = job.inputs().stream().mapToLong(BlockMeta::size).sum() >> 20;
-        long most = Math.min(MAX_WAIT_SECONDS, 1 + megabytes);
-        for (int waited = 0; others.getAsDouble() > BUSY && waited < most; waited++) {
-            if (pause(Duration.ofSeconds(1))) {
-                return false;
-            }
-        }
-        return true;
     }
 
     private void report(BlockJob job, BlockJobResult result) {

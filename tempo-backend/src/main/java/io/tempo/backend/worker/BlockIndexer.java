@@ -70,7 +70,12 @@ public final class BlockIndexer {
      * files made so far, if the thread is interrupted or the scheduler no longer wants it.
      */
     public BlockJobResult run(BlockJob job, JobSource scheduler) {
-        BooleanSupplier cancelled = new Cancellation(job.id(), scheduler);
+        return run(job, scheduler, () -> {});
+    }
+
+    /** Likewise; {@code pace} may delay each step. */
+    BlockJobResult run(BlockJob job, JobSource scheduler, Runnable pace) {
+        BooleanSupplier cancelled = paced(new Cancellation(job.id(), scheduler), pace);
         List<List<BlockMeta>> files =
                 job.operation() instanceof BlockJob.IndexDay
                         ? List.of(job.inputs())
@@ -130,8 +135,19 @@ public final class BlockIndexer {
     }
 
     /** Indexes the output of a merge before it replaces its inputs, which have indexes too. */
-    void indexNewBlock(BlockMeta block, JobSource scheduler) {
-        store.indexNewBlock(block, () -> excerpts(block, scheduler), memoryBytes);
+    void indexNewBlock(BlockMeta block, JobSource scheduler, Runnable pace) {
+        store.indexNewBlock(
+                block,
+                () -> excerpts(block, scheduler),
+                memoryBytes,
+                paced(Thread.currentThread()::isInterrupted, pace));
+    }
+
+    private static BooleanSupplier paced(BooleanSupplier cancelled, Runnable pace) {
+        return () -> {
+            pace.run();
+            return cancelled.getAsBoolean();
+        };
     }
 
     /** The neighbours are asked for only now: the later ones were written during the merge. */

@@ -80,7 +80,12 @@ public final class BlockRewriter {
 
     /** Runs a job. If the thread is interrupted, the result is {@code Returned}. */
     public BlockJobResult run(BlockJob job) {
-        BlockJobResult result = attempt(job);
+        return run(job, () -> {});
+    }
+
+    /** Likewise; {@code pace} may delay each read of a merge. */
+    BlockJobResult run(BlockJob job, Runnable pace) {
+        BlockJobResult result = attempt(job, pace);
         if (result instanceof BlockJobResult.Rewritten
                 || result instanceof BlockJobResult.Unchanged
                 || result instanceof BlockJobResult.Oversized) {
@@ -94,7 +99,7 @@ public final class BlockRewriter {
         return interrupted ? new BlockJobResult.Returned() : result;
     }
 
-    private BlockJobResult attempt(BlockJob job) {
+    private BlockJobResult attempt(BlockJob job, Runnable pace) {
         boolean readsAll =
                 job.operation() instanceof BlockJob.Merge
                         || (job.operation() instanceof BlockJob.Drop && job.inputs().size() > 1);
@@ -104,7 +109,7 @@ public final class BlockRewriter {
             for (BlockMeta input : job.inputs()) {
                 try {
                     BlockSource source = store.source(input);
-                    source = readsAll ? spools.register(new SpooledSource(source)) : source;
+                    source = readsAll ? spools.register(new SpooledSource(source, pace)) : source;
                     inputs.add(BlockReader.open(input, source, cache));
                 } catch (IOException e) {
                     return failure(e, new BlockJobResult.Damaged(input.blockId(), e.getMessage()));

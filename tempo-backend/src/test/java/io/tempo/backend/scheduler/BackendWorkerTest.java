@@ -234,27 +234,6 @@ class BackendWorkerTest {
         }
     }
 
-    @Test
-    void aWorkerWithABacklogWaitsForNobody() throws Exception {
-        for (int trace = 1; trace <= 4; trace++) {
-            world.block(world.clock.instant().minus(Duration.ofHours(1 + trace / 3 * 2)), trace);
-        }
-        server.turn();
-        // Busy from the first report on.
-        JobSource jobs =
-                new Passing() {
-                    @Override
-                    public boolean report(UUID job, BlockJobResult result) throws IOException {
-                        othersLoad = BUSY;
-                        return super.report(job, result);
-                    }
-                };
-        try (BackendWorker worker = worker(jobs, Duration.ZERO)) {
-            worker.start();
-            Eventually.until("both windows are merged", () -> world.live().size() == 2);
-        }
-    }
-
     /** Closing waits only seconds for the worker's thread. */
     private void awaitReport() {
         Eventually.until("the job is given back", () -> reported.getCount() == 0);

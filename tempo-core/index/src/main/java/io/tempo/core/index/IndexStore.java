@@ -154,16 +154,18 @@ public final class IndexStore {
      * only logged: the block is then scanned until it is merged, or a backend-worker indexes it.
      */
     public void indexNewBlock(BlockMeta meta, long memoryBytes) {
-        indexNewBlock(meta, Optional::empty, memoryBytes);
+        indexNewBlock(meta, Optional::empty, memoryBytes, Thread.currentThread()::isInterrupted);
     }
 
     /** Likewise; asks for the block's excerpts only if it is indexed. */
     public void indexNewBlock(
-            BlockMeta meta, Supplier<Optional<ExcerptPart>> excerpts, long memoryBytes) {
+            BlockMeta meta,
+            Supplier<Optional<ExcerptPart>> excerpts,
+            long memoryBytes,
+            BooleanSupplier cancelled) {
         try {
             if (isIndexedEarly(meta)) {
-                writeBlockIndex(
-                        meta, excerpts.get(), memoryBytes, Thread.currentThread()::isInterrupted);
+                writeBlockIndex(meta, excerpts.get(), memoryBytes, cancelled);
             }
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             if (!Thread.currentThread().isInterrupted()) {
@@ -196,7 +198,7 @@ public final class IndexStore {
             BooleanSupplier cancelled)
             throws IOException {
         String key = blockKey(meta.tenantId(), meta.blockId());
-        try (SpooledSource source = new SpooledSource(blocks.source(meta));
+        try (SpooledSource source = new SpooledSource(blocks.source(meta), () -> check(cancelled));
                 ObjectOutput out = objects.create(key)) {
             // A cache of its own, so that indexing does not evict what queries need.
             BlockReader block = BlockReader.open(meta, source, new ColumnCache(memoryBytes / 4));
@@ -243,10 +245,14 @@ public final class IndexStore {
 
     /** The last check keeps a file from appearing after a redaction has revoked its job. */
     private static void commit(ObjectOutput out, BooleanSupplier cancelled) throws IOException {
+        check(cancelled);
+        out.commit();
+    }
+
+    private static void check(BooleanSupplier cancelled) {
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("indexing was cancelled");
         }
-        out.commit();
     }
 
     private List<IndexFile> openForMerge(List<BlockMeta> members, long memoryBytes)

@@ -31,6 +31,7 @@ public final class SpooledSource implements BlockSource, Closeable {
     private static final Warnings WARNINGS = new Warnings(SpooledSource.class);
 
     private final BlockSource source;
+    private final Runnable beforeRead;
     private final RangeReader stored;
     private final Path folder;
     private final int segmentBytes;
@@ -43,13 +44,16 @@ public final class SpooledSource implements BlockSource, Closeable {
 
     /**
      * Spools into Java's temporary folder, up to 192 MiB. A block on a local disk is read in place.
+     *
+     * @param beforeRead is called for each read of the data, which it may delay or end
      */
-    public SpooledSource(BlockSource source) {
-        this(source, Path.of(System.getProperty("java.io.tmpdir")), SEGMENT_BYTES);
+    public SpooledSource(BlockSource source, Runnable beforeRead) {
+        this(source, beforeRead, Path.of(System.getProperty("java.io.tmpdir")), SEGMENT_BYTES);
     }
 
-    SpooledSource(BlockSource source, Path folder, int segmentBytes) {
+    SpooledSource(BlockSource source, Runnable beforeRead, Path folder, int segmentBytes) {
         this.source = source;
+        this.beforeRead = beforeRead;
         this.stored = source.data();
         this.folder = folder;
         this.segmentBytes = segmentBytes;
@@ -58,9 +62,6 @@ public final class SpooledSource implements BlockSource, Closeable {
 
     @Override
     public RangeReader data() {
-        if (!stored.readsSideBySide()) {
-            return stored;
-        }
         return new RangeReader() {
             @Override
             public long size() {
@@ -69,7 +70,17 @@ public final class SpooledSource implements BlockSource, Closeable {
 
             @Override
             public ByteBuffer read(long offset, int length) throws IOException {
-                return range(offset, length);
+                beforeRead.run();
+                return stored.readsSideBySide()
+                        ? range(offset, length)
+                        : stored.read(offset, length);
+            }
+
+            @Override
+            public int bytesWorthARead() {
+                return stored.readsSideBySide()
+                        ? RangeReader.super.bytesWorthARead()
+                        : stored.bytesWorthARead();
             }
         };
     }

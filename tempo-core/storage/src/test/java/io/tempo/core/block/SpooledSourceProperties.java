@@ -67,7 +67,10 @@ final class SpooledSourceProperties {
         Path folder = Files.createTempDirectory("spool");
         try (SpooledSource source =
                 new SpooledSource(
-                        bucket, hasRoom ? folder : folder.resolve("absent"), SEGMENT_BYTES)) {
+                        bucket,
+                        () -> {},
+                        hasRoom ? folder : folder.resolve("absent"),
+                        SEGMENT_BYTES)) {
             RangeReader data = source.data();
             for (int at = 0; hasRoom && at < bucket.size(); at += 10) {
                 data.read(at, 1);

@@ -1,0 +1,62 @@
+package io.tempo.backend.worker;
+
+import java.time.Duration;
+import java.util.function.DoubleSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Pauses the jobs of a worker while other work, such as a query, needs the processors. A worker
+ * pauses at most as long as it has been idle, so jobs cannot pile up. For one thread.
+ */
+final class LowPriority {
+
+    /** The share of the processors from which a job yields to other work. */
+    private static final double BUSY = 0.6;
+
+    private static final Duration STEP = Duration.ofMillis(200);
+    private static final long MAX_CREDIT_NANOS = Duration.ofMinutes(2).toNanos();
+
+    /** A job pauses for up to a second, and one more for so many bytes. */
+    private static final long BYTES_PER_SECOND = 4 << 20;
+
+    private final DoubleSupplier others;
+    private final Predicate<Duration> pause;
+    private long creditNanos = MAX_CREDIT_NANOS;
+    private long jobNanos;
+    private long nextCheckNanos = System.nanoTime();
+
+    /**
+     * Creates the priority of a worker that has been idle.
+     *
+     * @param others as {@link OthersLoad}
+     * @param pause waits; true if the worker is stopping
+     */
+    LowPriority(DoubleSupplier others, Predicate<Duration> pause) {
+        this.others = others;
+        this.pause = pause;
+    }
+
+    void wasIdle(Duration time) {
+        creditNanos = Math.min(MAX_CREDIT_NANOS, creditNanos + time.toNanos());
+    }
+
+    /** Returns what a job on so many bytes calls between its steps. */
+    Runnable ofJob(long bytes) {
+        jobNanos = Duration.ofSeconds(1 + bytes / BYTES_PER_SECOND).toNanos();
+        nextCheckNanos = System.nanoTime();
+        return this::yieldToOthers;
+    }
+
+    private void yieldToOthers() {
+        if (System.nanoTime() - nextCheckNanos < 0) {
+            return;
+        }
+        while (Math.min(creditNanos, jobNanos) > 0
+                && others.getAsDouble() > BUSY
+                && !pause.test(STEP)) {
+            creditNanos -= STEP.toNanos();
+            jobNanos -= STEP.toNanos();
+        }
+        nextCheckNanos = System.nanoTime() + STEP.toNanos();
+    }
+}
