@@ -45,6 +45,11 @@ final class TrainingQueries {
             List.of(
                     "/api/v2/search/tags",
                     "/api/v2/search/tag/resource.service.name/values",
+                    "/api/requests?since=15m",
+                    "/api/errors?since=15m",
+                    "/api/incidents?since=15m",
+                    "/api/changes?values=true&baselineQ=%7B%7D&" + parameters("{ status = error }"),
+                    "/api/map?since=15m",
                     "/metrics");
 
     private final int port;
