@@ -56,17 +56,15 @@ final class SampledPlace implements PartSource {
             List<TraceTable> tables = fromBlock(ids, gate);
             return () -> Optional.of(tables);
         }
-        TraceIds copied = ids.filter(sample::hasCopy);
+        TraceIds members = ids.intersection(sample.members());
+        TraceIds copied = members.filter(sample::hasCopy);
         if (copied.size() > 1 && sample.bytes(copied) > TraceBatches.MAX_BYTES) {
             return Optional::empty;
         }
         List<TraceTable> rest =
                 fromBlock(
-                        ids.filter(
-                                id ->
-                                        !copied.contains(id)
-                                                && (copies == TraceSubset.Copies.FIRST
-                                                        || sample.isMember(id))),
+                        (copies == TraceSubset.Copies.FIRST ? ids : members)
+                                .filter(id -> !copied.contains(id)),
                         gate);
         if (copied.isEmpty()) {
             return () -> Optional.of(rest);

@@ -9,8 +9,10 @@ import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.rows.Filters;
 import io.tempo.core.memory.Purpose;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.search.SearchRequest;
+import io.tempo.core.traceql.ErrorConditions;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
@@ -30,6 +32,7 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -53,8 +56,6 @@ final class ScanPlanner {
 
     /** A filter is tried if it passes at most so many spans for each trace. */
     private static final double MAX_PROBED_ROWS = 2;
-
-    private static final String EXCEPTION_FIELDS = "event.exception.";
 
     private final Task.OfTables<?> task;
     private final JobResources job;
@@ -126,7 +127,8 @@ final class ScanPlanner {
                     byFlatTable(index, number, probes, table)
                             .or(() -> byAttribute(probes, table))
                             .or(() -> byException(index, number, table, visitor))
-                            .or(() -> byTime(table));
+                            .or(() -> byTime(table))
+                            .or(() -> byIds(table));
             probes.forEach(probe -> stats.add(0, 0, probe.scan.bytesRead()));
             if (few.isPresent()) {
                 return few.get();
@@ -169,6 +171,9 @@ final class ScanPlanner {
     /** Reads some traces from the excerpt if it has them all, or from the block if they are few. */
     private Optional<Plan> narrowed(
             BlockIndexReader index, int rowGroup, TraceTable table, BitSet traces, String step) {
+        if (task instanceof SearchTask search && !search.ids().isEmpty()) {
+            traces.and(rowsOf(search.ids(), table));
+        }
         for (Excerpt excerpt : traces.isEmpty() ? List.<Excerpt>of() : index.excerpts(job)) {
             if (excerpt.rowGroup() == rowGroup
                     && traces.stream().allMatch(row -> excerpt.positionOf(row) >= 0)) {
@@ -187,7 +192,7 @@ final class ScanPlanner {
         for (int i = 0; i < filters.size(); i++) {
             Pipeline filter = filters.get(i);
             FieldExpression condition = SpanRelations.conditions(filter).getFirst();
-            if (isAboutExceptions(condition)
+            if (ErrorConditions.isAboutExceptions(condition)
                     && index.excerpts(job).stream().anyMatch(one -> one.rowGroup() == rowGroup)
                     && visitor.mayGainFrom(table)) {
                 job.begin(Purpose.SCAN, 0);
@@ -200,23 +205,6 @@ final class ScanPlanner {
             }
         }
         return Optional.empty();
-    }
-
-    private static boolean isAboutExceptions(FieldExpression condition) {
-        return switch (condition) {
-            case FieldExpression.Exists(FieldExpression.Field field, _) ->
-                    field.text().startsWith(EXCEPTION_FIELDS);
-            case FieldExpression.BinaryOperation(
-                            Operator operator,
-                            FieldExpression.Field field,
-                            FieldExpression.Literal value,
-                            _) ->
-                    field.text().startsWith(EXCEPTION_FIELDS)
-                            || (operator == Operator.EQUAL
-                                    && field.text().equals("event:name")
-                                    && value.value().equals(new Static.StringValue("exception")));
-            default -> false;
-        };
     }
 
     /** An attribute that the flat table lacks has many values, so each of them is likely rare. */
@@ -280,6 +268,20 @@ final class ScanPlanner {
                 .forEach(traces::set);
         return Optional.of(new Few(traces, "narrowed by the time range"))
                 .filter(_ -> areFew(traces, table));
+    }
+
+    private Optional<Few> byIds(TraceTable table) {
+        return task instanceof SearchTask search && !search.ids().isEmpty()
+                ? Optional.of(new Few(rowsOf(search.ids(), table), "narrowed by trace ids"))
+                : Optional.empty();
+    }
+
+    private static BitSet rowsOf(Set<TraceId> ids, TraceTable table) {
+        BitSet rows = new BitSet();
+        IntStream.range(0, table.traceCount())
+                .filter(row -> ids.contains(table.traceId(row)))
+                .forEach(rows::set);
+        return rows;
     }
 
     private static boolean areFew(BitSet traces, TraceTable table) {

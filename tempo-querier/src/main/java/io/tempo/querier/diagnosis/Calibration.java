@@ -31,7 +31,12 @@ final class Calibration {
 
     private record Spans(String service, String operation, boolean failed) {}
 
-    private record Share(int trace, int spans) {}
+    /**
+     * The spans that a trace stands for, by the weight with which it was drawn.
+     *
+     * @param isOpen whether they may change that weight
+     */
+    private record Share(int trace, double spans, boolean isOpen) {}
 
     private final List<WeightedTrace> traces;
     private final double[] factors;
@@ -78,7 +83,15 @@ final class Calibration {
 
     private void add(Spans spans, int trace, int count) {
         if (count > 0 && counts.containsKey(spans)) {
-            shares.put(spans, new Share(trace, count));
+            WeightedTrace one = traces.get(trace);
+            boolean standsForOthers = one.weight() > one.trace().details().adjustedCount();
+            boolean hasErrors = one.outcome() != Outcome.NO_ERRORS;
+            shares.put(
+                    spans,
+                    new Share(
+                            trace,
+                            one.weight() * count,
+                            standsForOthers && spans.failed == hasErrors));
         }
     }
 
@@ -112,10 +125,8 @@ final class Calibration {
         double estimate = 0;
         BitSet open = new BitSet();
         for (Share share : shares.get(spans)) {
-            WeightedTrace one = traces.get(share.trace);
-            double own = one.weight() * factors[share.trace] * share.spans;
-            boolean standsForOthers = one.weight() > one.trace().details().adjustedCount();
-            if (standsForOthers && spans.failed == (one.outcome() != Outcome.NO_ERRORS)) {
+            double own = factors[share.trace] * share.spans;
+            if (share.isOpen) {
                 open.set(share.trace);
                 estimate += own;
             } else {
@@ -123,13 +134,9 @@ final class Calibration {
             }
         }
         double factor = left / estimate;
-        open.stream()
-                .forEach(
-                        trace ->
-                                factors[trace] =
-                                        Math.clamp(
-                                                factors[trace] * factor,
-                                                1 / MAX_CORRECTION,
-                                                MAX_CORRECTION));
+        for (int trace = open.nextSetBit(0); trace >= 0; trace = open.nextSetBit(trace + 1)) {
+            factors[trace] =
+                    Math.clamp(factors[trace] * factor, 1 / MAX_CORRECTION, MAX_CORRECTION);
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -107,9 +108,11 @@ final class CallNode {
 
     /** The estimated sum of a figure over all requests, drawn or not. */
     double total(Side side, ToDoubleFunction<Visit> value) {
-        return allVisits(side).stream()
-                .mapToDouble(visit -> visit.weight() * value.applyAsDouble(visit))
-                .sum();
+        double total = 0;
+        for (Visit visit : allVisits(side)) {
+            total += visit.weight() * value.applyAsDouble(visit);
+        }
+        return total;
     }
 
     double totalRequests(Side side) {
@@ -126,7 +129,10 @@ final class CallNode {
     }
 
     double[] values(Side side, ToDoubleFunction<Visit> value) {
-        return visits(side).stream().mapToDouble(value).toArray();
+        List<Visit> visits = visits(side);
+        double[] values = new double[visits.size()];
+        Arrays.setAll(values, i -> value.applyAsDouble(visits.get(i)));
+        return values;
     }
 
     boolean isOnBothSides(int requests) {

@@ -32,6 +32,9 @@ public final class Changes {
     /** With fewer traces on a side, even large differences may be chance. */
     private static final int FEW_TRACES = 10;
 
+    /** A smaller sample may lack what happens to one request in ten or twenty. */
+    private static final int SMALL_SAMPLE = 100;
+
     /** So many findings get queries of their own. */
     private static final int EXAMINED = 3;
 
@@ -79,7 +82,7 @@ public final class Changes {
                         tree,
                         shown.stream().map(one -> one.getFirst().nodes().getFirst()).toList(),
                         ServiceNames.of(source, current, both));
-        warnings.addAll(ManyNames.warnings(both, rows.services));
+        warnings.addAll(ManyNames.warnings(now.population(), both, rows.services));
         List<ChangeReport.Finding> findings = findings(sides, shown, tree, rows);
         List<Operation> roots =
                 shown.stream()
@@ -273,6 +276,10 @@ public final class Changes {
             warnings.add(
                     "%s has only %s: too few to tell most changes from chance."
                             .formatted(side, Figures.count(traces, "trace")));
+        } else if (traces < SMALL_SAMPLE && traffic.size().sampled()) {
+            warnings.add(
+                    "%s has about %d traces, of which only %d could be examined. A change in a small part of them may be missed."
+                            .formatted(side, traffic.size().total(), traces));
         }
     }
 }

@@ -49,7 +49,7 @@ public final class ErrorGroups {
         UnaryOperator<String> services =
                 ServiceNames.of(population.source(), population.selection(), errors.traces());
         groups.forEach(group -> group.showServices(services));
-        warnings = ManyNames.warnings(errors.traces(), services);
+        warnings = ManyNames.warnings(population, errors.traces(), services);
     }
 
     /** The groups with their counts in steps of a length, each compared with the time before. */

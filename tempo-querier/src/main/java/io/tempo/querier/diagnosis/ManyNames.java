@@ -27,7 +27,12 @@ final class ManyNames {
 
     private ManyNames() {}
 
-    static List<String> warnings(Collection<WeightedTrace> traces, UnaryOperator<String> shown) {
+    static List<String> warnings(
+            Population population, Collection<WeightedTrace> traces, UnaryOperator<String> shown) {
+        // In the few traces of a rare query, most statements of a large service occur once.
+        if (population.isRare()) {
+            return List.of();
+        }
         Map<String, Multiset<String>> names = new TreeMap<>();
         Multiset<String> requests = HashMultiset.create();
         for (WeightedTrace one : traces) {

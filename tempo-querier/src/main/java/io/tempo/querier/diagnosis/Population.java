@@ -65,12 +65,18 @@ public final class Population {
     private static final int LEAST_MATCHES = 20;
 
     /**
+     * The same where only the uniform sample stands for the query. Its share of the tested members
+     * of a frequent error must not round to none.
+     */
+    private static final int LEAST_UNIFORM_MATCHES = 100;
+
+    /**
      * Of a rare query. Each trace that is examined costs a page of many columns; the others are
      * only counted.
      */
     private static final int EXAMINED_TRACES = 300;
 
-    private static final int COUNTED_TRACES = 2000;
+    private static final int COUNTED_TRACES = 20_000;
 
     /** What a census has counted. */
     private enum Basis {
@@ -142,19 +148,14 @@ public final class Population {
         if (source.isSmall(wanted, traces)) {
             return all.scanned();
         }
-        return wanted.isEverything() || all.effectiveSize(traces) >= LEAST_MATCHES
-                ? all
-                : all.found();
+        return wanted.isEverything() || all.hasEnoughMatches(traces) ? all : all.found();
     }
 
     private Population found() throws InterruptedException {
-        List<StratumMember> found =
-                source.isLarge(selection)
-                        ? source.find(selection, COUNTED_TRACES).orElse(null)
-                        : null;
-        if (found == null) {
+        if (!source.isLarge(selection) || selection.relatesSpans()) {
             return scanned();
         }
+        List<StratumMember> found = source.find(selection, COUNTED_TRACES);
         if (found.size() <= EXAMINED_TRACES) {
             return new Population(
                     source,
@@ -196,25 +197,23 @@ public final class Population {
     }
 
     /**
-     * The size of a uniform sample that is as precise as the matches among so many traces (Kish,
+     * Compares the precision of the matches among so many traces with a uniform sample's (Kish,
      * 1965).
      */
-    private double effectiveSize(long traces) throws InterruptedException {
+    private boolean hasEnoughMatches(long traces) throws InterruptedException {
         List<WeightedTrace> found = matches().traces();
         double sum = found.stream().mapToDouble(WeightedTrace::weight).sum();
         double squares = found.stream().mapToDouble(one -> one.weight() * one.weight()).sum();
+        if (selection.isAboutErrors() || selection.service().isPresent()) {
+            return sum > 0 && sum * sum >= LEAST_MATCHES * squares;
+        }
         // Failed traces are drawn densely. Many of them say nothing about the others, of which the
         // draw may just have missed one.
-        double missed =
-                selection.isAboutErrors() || selection.service().isPresent()
-                        ? 0
-                        : (double) traces
-                                / Math.max(
-                                        1,
-                                        matches().of(Kind.TRACE).stream()
-                                                .mapToInt(one -> one.members().size())
-                                                .sum());
-        return sum == 0 ? 0 : sum * sum / (squares + missed * missed);
+        int drawn = matches().of(Kind.TRACE).stream().mapToInt(one -> one.members().size()).sum();
+        double missed = (double) traces / Math.max(1, drawn);
+        // Without a sample, a query that relates spans would join all split traces.
+        int least = selection.relatesSpans() ? LEAST_MATCHES : LEAST_UNIFORM_MATCHES;
+        return sum > 0 && sum * sum >= least * (squares + missed * missed);
     }
 
     /** The same traces with an exact census, at a cost that grows with the data. */

@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis;
 import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.traceql.ErrorConditions;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Position;
@@ -15,7 +16,6 @@ import io.tempo.core.traceql.TraceQlException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -28,9 +28,6 @@ import java.util.stream.Stream;
 public record Selection(String query, long startSeconds, long endSeconds) {
 
     private static final String ALL = "{ }";
-
-    private static final Pattern ERROR_FIELD =
-            Pattern.compile("\\(*((span:)?status|(span|trace):outcome|event\\.exception)");
 
     /**
      * The selection of a query as a user wrote it; a blank one selects all traces. Its hints are
@@ -141,8 +138,12 @@ public record Selection(String query, long startSeconds, long endSeconds) {
 
     /** Whether the query asks about errors, so that the traces without any matter little. */
     boolean isAboutErrors() {
-        return conditions()
-                .anyMatch(condition -> ERROR_FIELD.matcher(condition.text()).lookingAt());
+        return conditions().anyMatch(ErrorConditions::isAboutErrors);
+    }
+
+    /** Whether no part of a trace tells if the query selects it. */
+    boolean relatesSpans() {
+        return SpanRelations.needsWholeTraces(TraceQl.parseAndValidate(query));
     }
 
     /** What some span of each trace meets. */

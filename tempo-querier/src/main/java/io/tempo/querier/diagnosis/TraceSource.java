@@ -70,24 +70,18 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
         return queries.storedBytes(range.nanos()) > LARGE_FACTOR * smallBytes;
     }
 
-    /**
-     * Up to so many traces of a selection, by ascending lot; empty if its query relates spans, so
-     * that no part of a trace tells.
-     */
-    Optional<List<StratumMember>> find(Selection selection, int limit) throws InterruptedException {
-        SearchTask task = task(new Search(selection.withHints("order=\"random\""), limit, 1));
-        if (task.needsWholeTraces()) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                queries.positions(task).stream()
-                        .map(
-                                one ->
-                                        new StratumMember(
-                                                one.traceId(),
-                                                0,
-                                                Figures.unixMillis(one.startNanos()) / 1000))
-                        .toList());
+    /** Up to so many traces of a selection that relates no spans, by ascending lot. */
+    List<StratumMember> find(Selection selection, int limit) throws InterruptedException {
+        return queries
+                .positions(task(new Search(selection.withHints("order=\"random\""), limit, 1)))
+                .stream()
+                .map(
+                        one ->
+                                new StratumMember(
+                                        one.traceId(),
+                                        0,
+                                        Figures.unixMillis(one.startNanos()) / 1000))
+                .toList();
     }
 
     /** Those of some traces that have a span with an error, in the same order. */

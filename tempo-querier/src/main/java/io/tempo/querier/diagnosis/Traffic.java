@@ -139,7 +139,7 @@ final class Traffic {
                         .map(operation)
                         .collect(toCollection(HashSet::new));
         return one ->
-                TraceOrder.shareUpTo(one.trace().traceId()) > uniformShare
+                mayLackParts(one, uniformShare)
                         && one.trace().details().calls().stream()
                                 .anyMatch(
                                         call ->
@@ -160,7 +160,7 @@ final class Traffic {
                                                 call.getServiceName(), call.getName(), "", false))
                         .collect(toCollection(HashSet::new));
         return one ->
-                mayLackParts(one)
+                mayLackParts(one, uniformShare)
                         && !one.trace().details().request().getName().isEmpty()
                         && called.contains(one.root());
     }
@@ -207,7 +207,7 @@ final class Traffic {
      * Whether a trace was joined only from copies, and is not among those of which all blocks have
      * one.
      */
-    private boolean mayLackParts(WeightedTrace one) {
+    private static boolean mayLackParts(WeightedTrace one, double uniformShare) {
         return TraceOrder.shareUpTo(one.trace().traceId()) > uniformShare;
     }
 

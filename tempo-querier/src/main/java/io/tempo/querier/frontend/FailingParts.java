@@ -64,7 +64,7 @@ final class FailingParts {
         }
         TraceIds any = TraceIds.union(byPlace);
         return shares.stream()
-                .map(share -> share.with(share.traces().filter(any::contains)))
+                .map(share -> share.with(share.traces().intersection(any)))
                 .filter(share -> !share.traces().isEmpty())
                 .toList();
     }

@@ -12,8 +12,10 @@ import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +48,7 @@ final class JoinPlanner {
     private record BatchKey(int places, int cluster) {}
 
     private static final class Batch {
-        final Map<Integer, TraceIds.Builder> byPlace = new TreeMap<>();
+        final Map<Integer, TraceIds.Builder> byPlace = new HashMap<>();
         int traces;
     }
 
@@ -70,45 +72,54 @@ final class JoinPlanner {
         JoinPlanner planner = new JoinPlanner(task, shares);
         TraceIds all = TraceIds.union(shares.stream().map(PlaceShare::traces).toList());
         for (int from = 0; from < all.size(); from += TRACES_PER_JOB) {
-            planner.addRange(
-                    all.get(from), all.get(Math.min(all.size(), from + TRACES_PER_JOB) - 1));
+            planner.addRange(all.slice(from, Math.min(all.size(), from + TRACES_PER_JOB)));
         }
         planner.open.values().forEach(planner::close);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
         return planner.jobs;
     }
 
-    private void addRange(TraceId first, TraceId last) {
-        Map<TraceId, List<Integer>> holders = new TreeMap<>();
-        for (int place = 0; place < places.size(); place++) {
-            TraceIds ids = places.get(place).traces().between(first, last);
-            for (int i = 0; i < ids.size(); i++) {
-                holders.computeIfAbsent(ids.get(i), _ -> new ArrayList<>()).add(place);
+    private void addRange(TraceIds range) {
+        List<TraceIds> byPlace =
+                places.stream()
+                        .map(place -> place.traces().between(range.get(0), range.last()))
+                        .toList();
+        int[] next = new int[places.size()];
+        int[] holders = new int[places.size()];
+        for (int i = 0; i < range.size(); i++) {
+            TraceId id = range.get(i);
+            int count = 0;
+            for (int place = 0; place < next.length; place++) {
+                TraceIds own = byPlace.get(place);
+                if (next[place] < own.size() && own.get(next[place]).equals(id)) {
+                    next[place]++;
+                    holders[count++] = place;
+                }
             }
+            addTrace(id, Arrays.copyOf(holders, count));
         }
-        holders.forEach(this::addTrace);
     }
 
-    private void addTrace(TraceId id, List<Integer> holders) {
-        for (int from = 0, to = 0, cluster = 0; from < holders.size(); from = to) {
-            Bounds times = places.get(holders.get(to++)).times();
-            while (to < holders.size()
-                    && Place.areNear(times, places.get(holders.get(to)).times())) {
-                times = times.union(places.get(holders.get(to++)).times());
+    private void addTrace(TraceId id, int[] holders) {
+        for (int from = 0, to = 0, cluster = 0; from < holders.length; from = to) {
+            Bounds times = places.get(holders[to++]).times();
+            while (to < holders.length && Place.areNear(times, places.get(holders[to]).times())) {
+                times = times.union(places.get(holders[to++]).times());
             }
             if (times.min() <= task.endNanos() && times.max() >= task.startNanos()) {
                 add(
                         id,
-                        holders.subList(from, to),
-                        new BatchKey(holders.get(to - 1) / PLACES_PER_JOB, cluster++));
+                        Arrays.copyOfRange(holders, from, to),
+                        new BatchKey(holders[to - 1] / PLACES_PER_JOB, cluster++));
             }
         }
     }
 
-    private void add(TraceId id, List<Integer> holders, BatchKey key) {
+    private void add(TraceId id, int[] holders, BatchKey key) {
         Batch batch = open.computeIfAbsent(key, _ -> new Batch());
-        holders.forEach(
-                place -> batch.byPlace.computeIfAbsent(place, _ -> new TraceIds.Builder()).add(id));
+        for (int place : holders) {
+            batch.byPlace.computeIfAbsent(place, _ -> new TraceIds.Builder()).add(id);
+        }
         if (++batch.traces == TRACES_PER_JOB) {
             close(open.remove(key));
         }
@@ -116,7 +127,8 @@ final class JoinPlanner {
 
     private void close(Batch batch) {
         List<PlaceShare> shares = new ArrayList<>();
-        batch.byPlace.forEach((place, ids) -> shares.add(places.get(place).with(ids.build())));
+        new TreeMap<>(batch.byPlace)
+                .forEach((place, ids) -> shares.add(places.get(place).with(ids.build())));
         jobs.add(jobOn(task, shares, PlaceShare.timesOf(shares)));
     }
 

@@ -118,7 +118,7 @@ final class LinkEdges {
             MapSource source, Selection recent, String service, String condition)
             throws InterruptedException {
         List<TraceMatch> traces =
-                source.search(
+                source.examples(
                         TraceSpans.where(recent, condition, " | select(link:traceID, link:spanID)"),
                         TRACES_PER_SERVICE);
         Set<Link> links = new HashSet<>();

@@ -7,12 +7,15 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.Population;
+import io.tempo.querier.diagnosis.Sample;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.TraceSource;
 import io.tempo.querier.frontend.MetricsAnswer;
 
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -72,6 +75,26 @@ final class MapSource {
     /** The newest traces of a search, each with one of its matching spans. */
     List<TraceMatch> search(Selection query, int limit) throws InterruptedException {
         return source.search(new TraceSource.Search(query, limit, 1));
+    }
+
+    /**
+     * Likewise for some spans of the map's own traces. If the map is made of a sample, they come
+     * from that, since a search would join all split traces.
+     */
+    List<TraceMatch> examples(Selection spans, int limit) throws InterruptedException {
+        if (population == null || (population.isCounted() && !population.isRare())) {
+            return search(spans, limit);
+        }
+        return population
+                .draw(
+                        SampledCalls.sizesOf(population),
+                        new Sample.Request(spans, Optional.empty(), 1, (_, _) -> false))
+                .found()
+                .values()
+                .stream()
+                .sorted(Comparator.comparingLong(TraceMatch::startNanos).reversed())
+                .limit(limit)
+                .toList();
     }
 
     /** A trace in the time range of a selection; of a large one, its oldest spans. */

@@ -64,8 +64,11 @@ final class SampledCalls {
 
     /** The traces of a query that finds too many to read them all. */
     static SampledCalls ofQuery(Population population) throws InterruptedException {
-        return new SampledCalls(
-                population, population.sizes(TRACES, TRACES_PER_ERROR, TRACES_PER_OPERATION));
+        return new SampledCalls(population, sizesOf(population));
+    }
+
+    static ToIntFunction<Stratum> sizesOf(Population population) {
+        return population.sizes(TRACES, TRACES_PER_ERROR, TRACES_PER_OPERATION);
     }
 
     /** The traces of calls that lack one of their ends in its block. */

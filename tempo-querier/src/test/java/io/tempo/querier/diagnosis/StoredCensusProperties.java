@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.trace.v1.Span;
@@ -241,6 +242,59 @@ class StoredCensusProperties {
     }
 
     @Example
+    void theFailuresOfAQueryThatTheSampleHasSeldomAreCounted() throws Exception {
+        Call plain = server("web", 1);
+        Call coupon = plain.with("coupon", "spring");
+        SpanSource source =
+                new SpanSource()
+                        .add(NOW, 30_000, plain)
+                        .add(NOW, 4_000, plain.failing("sold out"))
+                        .add(NOW, 3_500, coupon)
+                        .add(NOW, 60, coupon.failing("sold out"))
+                        .inBlocks(_ -> 0);
+        Selection spring =
+                Selection.of(
+                        "{ span.coupon = `spring` }", RANGE.startSeconds(), RANGE.endSeconds());
+
+        assertThat(source.ask(traces -> ErrorGroups.report(traces, spring, 10)).groups())
+                .extracting(ErrorReport.Group::failed, ErrorReport.Group::estimated)
+                .containsExactly(tuple(60L, false));
+    }
+
+    @Example
+    void theMapOfASampleHasTheLinksOfItsTraces() throws Exception {
+        ByteString first = ByteString.copyFrom(Longs.toByteArray(1));
+        ByteString second = ByteString.copyFrom(Longs.toByteArray(2));
+        ByteString trace = ByteString.copyFrom(new byte[Long.BYTES]).concat(first);
+        Call linked =
+                server("mailer", 1)
+                        .with(span -> span.addLinksBuilder().setTraceId(trace).setSpanId(second));
+        SpanSource source =
+                new SpanSource()
+                        .add(NOW, USUAL, server("web", 1))
+                        .add(NOW, USUAL, linked.with("coupon", "spring"))
+                        .add(NOW, 5, linked.with("coupon", "winter"))
+                        .add(NOW, 5, server("mailer", 1).with("coupon", "summer"))
+                        .inBlocks(_ -> 0);
+        for (String query :
+                List.of(
+                        "resource.service.name = `mailer`",
+                        "span.coupon = `winter`",
+                        "span.coupon = `summer`")) {
+            Selection selection =
+                    Selection.of("{ " + query + " }", RANGE.startSeconds(), RANGE.endSeconds());
+
+            assertThat(map(source, selection).edges())
+                    .as(query)
+                    .extracting(edge -> edge.from() + " " + edge.to())
+                    .isEqualTo(
+                            query.contains("summer")
+                                    ? List.of()
+                                    : List.of("service:web service:mailer"));
+        }
+    }
+
+    @Example
     void aCalleeInALargerBlockIsCalledAsOftenAsOnTheMap() throws Exception {
         SpanSource source =
                 new SpanSource()
@@ -281,6 +335,7 @@ class StoredCensusProperties {
                 traces -> {
                     MapBuilder map = new MapBuilder(traces, selection);
                     map.addCalls(traces.now());
+                    map.addLinks();
                     return map.build();
                 });
     }

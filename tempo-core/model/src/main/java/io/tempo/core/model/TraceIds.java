@@ -88,6 +88,22 @@ public final class TraceIds {
         return new TraceIds(Arrays.copyOf(both, length));
     }
 
+    /** The ids that are in both sets. */
+    public TraceIds intersection(TraceIds other) {
+        long[] both = new long[Math.min(halves.length, other.halves.length)];
+        int length = 0;
+        for (int a = 0, b = 0; a < size() && b < other.size(); ) {
+            int order = compare(a, other.halves[2 * b], other.halves[2 * b + 1]);
+            if (order == 0) {
+                both[length++] = halves[2 * a];
+                both[length++] = halves[2 * a + 1];
+            }
+            a += order <= 0 ? 1 : 0;
+            b += order >= 0 ? 1 : 0;
+        }
+        return new TraceIds(Arrays.copyOf(both, length));
+    }
+
     /** As {@link TraceId#compareTo}, without allocating ids. */
     private int compare(int index, long high, long low) {
         int order = Long.compareUnsigned(halves[2 * index], high);

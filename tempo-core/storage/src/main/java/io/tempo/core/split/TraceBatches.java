@@ -156,7 +156,7 @@ public final class TraceBatches {
                             shares.get(i)
                                     .traces
                                     .between(range.get(0), range.last())
-                                    .filter(range::contains);
+                                    .intersection(range);
                     if (!ids.isEmpty()) {
                         fetched.put(i, shares.get(i).place.fetch(ids, reads));
                     }

@@ -133,11 +133,13 @@ public final class Tally {
             firstSecond = first;
             lastSecond = Math.max(lastSecond, other.lastSecond);
         }
-        for (StratumMember member : other.members()) {
-            if (!plan.covers(member.second())) {
-                standIn = member;
-            } else if (takes(member.lot())) {
-                add(member);
+        standIn = other.members.isEmpty() && other.standIn != null ? other.standIn : standIn;
+        // A page keeps few of the members that its many places have.
+        for (StratumMember member : other.members.headMap(limit).values()) {
+            if (plan.covers(member.second())) {
+                add(member.within(other.limit));
+            } else {
+                standIn = member.within(other.limit);
             }
         }
     }

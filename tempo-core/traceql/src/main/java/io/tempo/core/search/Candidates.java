@@ -64,7 +64,8 @@ final class Candidates {
 
         
 
-        Match(List<SpanSetMatch> spanSets, ServiceStats services) { this(spanSets, services, TraceDetails.NONE);
+        Match(List<SpanSetMatch> spanSets, ServiceStats services) {
+            this(spanSets, services, TraceDetails.NONE);
         }
     }
 

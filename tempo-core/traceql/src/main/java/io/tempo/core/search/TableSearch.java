@@ -76,8 +76,9 @@ final class TableSearch {
      */
     void run(int positionsFrom, SearchStats stats) {
         if (findFewByRank() || findByFilters()) {
+            // A local table's pages are cheap, unless nothing but positions is wanted.
             if (positionsFrom > 0
-                    && table.isRemote()
+                    && (positionsFrom == 1 || table.isRemote())
                     && candidates.haveMatches(positionsFrom, this::matches)) {
                 candidates.offerPositions(this::matches);
             } else {

@@ -1,6 +1,5 @@
 package io.tempo.core.traceql;
 
-import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
@@ -17,8 +16,6 @@ import java.util.stream.Stream;
 
 /** Tells what a validated query can know from a part of a trace. */
 public final class SpanRelations {
-    private static final Static OK = new Static.StringValue(SpanOutcome.OK.word());
-
     private SpanRelations() {}
 
     /** Whether the result for a span depends on other spans of its trace. */
@@ -180,12 +177,13 @@ public final class SpanRelations {
                             instanceof BinaryOperation(Operator operator, Field field, Literal _, _)
                     && operator.isBoolean()
                     && !operator.isLogical()) {
-                if (needsError(condition)) {
+                // Only a trace with an error in some span has another outcome than "ok".
+                if (ErrorConditions.isOutcomeOfError(condition, Intrinsic.TRACE_OUTCOME)) {
                     required.add(
                             new BinaryOperation(
                                     Operator.NOT_EQUAL,
                                     new IntrinsicField(Intrinsic.SPAN_OUTCOME, field.at()),
-                                    new Literal(OK, field.at()),
+                                    new Literal(ErrorConditions.OK, field.at()),
                                     field.at()));
                 } else if (isOfRoot(field) || !relates(condition)) {
                     required.add(condition);
@@ -196,20 +194,6 @@ public final class SpanRelations {
                 .reduce((a, b) -> new BinaryOperation(Operator.AND, a, b, a.at()))
                 .ifPresent(required::addFirst);
         return required;
-    }
-
-    /** Only a trace with an error in some span has another outcome than "ok". */
-    private static boolean needsError(FieldExpression condition) {
-        return condition
-                        instanceof
-                        BinaryOperation(
-                                Operator operator,
-                                IntrinsicField(Intrinsic field, _),
-                                Literal(Static value, _),
-                                _)
-                && field == Intrinsic.TRACE_OUTCOME
-                && operator
-                        == (value.text().equals(OK.text()) ? Operator.NOT_EQUAL : Operator.EQUAL);
     }
 
     /**

@@ -103,14 +103,14 @@ public final class StoredSample implements Weighed {
         return census;
     }
 
-    /** Whether a trace is a member of any stratum. */
-    public boolean isMember(TraceId trace) {
-        return members.contains(trace);
+    /** The members of all strata. */
+    public TraceIds members() {
+        return members;
     }
 
     /** Whether {@link #fetch} has a trace. Very large members are only in the block. */
     public boolean hasCopy(TraceId trace) {
-        return isMember(trace) && copyOf(trace).length > 0;
+        return members.contains(trace) && copyOf(trace).length > 0;
     }
 
     private Copy copyOf(TraceId trace) {

@@ -1,0 +1,64 @@
+package io.tempo.core.traceql;
+
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.traceql.FieldExpression.BinaryOperation;
+import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+import io.tempo.core.traceql.FieldExpression.Literal;
+
+/** Tells the conditions of a query that select errors. */
+public final class ErrorConditions {
+
+    static final Static OK = new Static.StringValue(SpanOutcome.OK.word());
+
+    private static final String EXCEPTION_FIELDS = "event.exception.";
+
+    private ErrorConditions() {}
+
+    /** Whether the traces that meet a condition usually have an error. */
+    public static boolean isAboutErrors(FieldExpression condition) {
+        if (condition instanceof BinaryOperation any && any.operator() == Operator.OR) {
+            return isAboutErrors(any.left()) && isAboutErrors(any.right());
+        }
+        return (condition
+                                instanceof
+                                BinaryOperation(
+                                        Operator operator,
+                                        IntrinsicField _,
+                                        Literal(Static.StatusValue(Status status), _),
+                                        _)
+                        && operator == Operator.EQUAL
+                        && status == Status.ERROR)
+                || isOutcomeOfError(condition, Intrinsic.SPAN_OUTCOME)
+                || isOutcomeOfError(condition, Intrinsic.TRACE_OUTCOME)
+                || isAboutExceptions(condition);
+    }
+
+    /** Whether a condition tests an exception event. */
+    public static boolean isAboutExceptions(FieldExpression condition) {
+        return switch (condition) {
+            case FieldExpression.Exists(Field field, _) ->
+                    field.text().startsWith(EXCEPTION_FIELDS);
+            case BinaryOperation(Operator operator, Field field, Literal value, _) ->
+                    field.text().startsWith(EXCEPTION_FIELDS)
+                            || (operator == Operator.EQUAL
+                                    && field.text().equals("event:name")
+                                    && value.value().equals(new Static.StringValue("exception")));
+            default -> false;
+        };
+    }
+
+    /** Whether a condition asks that an outcome is not "ok". */
+    static boolean isOutcomeOfError(FieldExpression condition, Intrinsic outcome) {
+        return condition
+                        instanceof
+                        BinaryOperation(
+                                Operator operator,
+                                IntrinsicField(Intrinsic field, _),
+                                Literal(Static value, _),
+                                _)
+                && field == outcome
+                && operator
+                        == (value.text().equals(OK.text()) ? Operator.NOT_EQUAL : Operator.EQUAL);
+    }
+}
