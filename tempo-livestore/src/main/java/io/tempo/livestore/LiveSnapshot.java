@@ -153,7 +153,7 @@ final class LiveSnapshot implements LivePart {
     }
 
     @Override
-    public <T> T shared(Class<T> type, Supplier<T> create) {
+    public <T> T derived(Class<T> type, Supplier<T> create) {
         return type.cast(derived.shared.computeIfAbsent(type, _ -> create.get()));
     }
 

@@ -133,7 +133,8 @@ public final class Querier implements JobRunner {
         if (run.copies() != TraceSubset.Copies.IGNORED) {
             return switch (share.place()) {
                 case Scope.StoredBlock(BlockMeta meta, _, _, _) ->
-                        new SampledPlace(Place.of(store, meta), BlockIndexReader.ofStored(indexes, meta), run.copies());
+                        new SampledPlace(
+                                store, meta, BlockIndexReader.ofStored(indexes, meta), run.copies());
                 case Scope.LocalBlock local -> SampledPlace.of(local.part(), run.copies());
                 case Scope.Partitions _ -> new RemotePlace(share, run.copies(), partitions, control, run.unreadable());
                 default -> place(share, control, run.unreadable());

@@ -1,5 +1,7 @@
 package io.tempo.querier;
 
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.TraceCopies;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
@@ -11,6 +13,7 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.split.PartSource;
 import io.tempo.core.split.Place;
 import io.tempo.core.split.TraceBatches;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.job.TraceSubset;
 
 import java.io.IOException;
@@ -22,12 +25,18 @@ import java.util.function.Supplier;
 /** A block whose traces are read from the copies in its sample. For one thread at a time. */
 final class SampledPlace implements PartSource {
 
-    private final Place block;
+    /** More traces than this lie on most pages, so it does not pay to read all their columns. */
+    private static final int MAX_KEPT = 128;
+
+    private final BlockStore store;
+    private final BlockMeta meta;
     private final BlockIndexReader index;
     private final TraceSubset.Copies copies;
 
-    SampledPlace(Place block, BlockIndexReader index, TraceSubset.Copies copies) {
-        this.block = block;
+    SampledPlace(
+            BlockStore store, BlockMeta meta, BlockIndexReader index, TraceSubset.Copies copies) {
+        this.store = store;
+        this.meta = meta;
         this.index = index;
         this.copies = copies;
     }
@@ -35,13 +44,14 @@ final class SampledPlace implements PartSource {
     /** Recent data, of which only blocks have a sample. */
     static PartSource of(RecentPart part, TraceSubset.Copies copies) {
         return part instanceof BlockPart local && copies != TraceSubset.Copies.IGNORED
-                ? new SampledPlace(Place.of(part), BlockIndexReader.ofLocal(local), copies)
+                ? new SampledPlace(
+                        local.store(), local.meta(), BlockIndexReader.ofLocal(local), copies)
                 : Place.of(part);
     }
 
     @Override
     public Bounds times() {
-        return block.times();
+        return Place.timesOf(meta);
     }
 
     @Override
@@ -82,7 +92,12 @@ final class SampledPlace implements PartSource {
 
     private List<TraceTable> fromBlock(TraceIds ids, ReadGate gate) throws IOException {
         // Most blocks have none of them, which their bloom filters tell.
-        TraceIds present = ids.isEmpty() ? ids : block.among(ids);
-        return present.isEmpty() ? List.of() : block.parts(present, gate).orElseThrow();
+        TraceIds present = ids.isEmpty() ? ids : Place.of(store, meta).among(ids);
+        if (present.isEmpty()) {
+            return List.of();
+        }
+        return ids.size() <= MAX_KEPT
+                ? TraceCopies.tables(store.open(meta), present, gate)
+                : store.open(meta).tables(present, gate);
     }
 }

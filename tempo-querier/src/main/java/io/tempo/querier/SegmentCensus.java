@@ -31,7 +31,7 @@ final class SegmentCensus {
      * changed.
      */
     static List<Census> of(LivePart part, Set<Kind> kinds) {
-        return part.shared(SegmentCensus.class, SegmentCensus::new).count(part, kinds);
+        return part.derived(SegmentCensus.class, SegmentCensus::new).count(part, kinds);
     }
 
     private synchronized List<Census> count(LivePart part, Set<Kind> kinds) {

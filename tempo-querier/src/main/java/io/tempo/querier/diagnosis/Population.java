@@ -12,6 +12,7 @@ import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.Services;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.querier.frontend.PageQueries;
 import io.tempo.querier.job.TraceSubset.Copies;
 
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ public final class Population {
      * Of a rare query. Each trace that is examined costs a page of many columns; the others are
      * only counted.
      */
-    private static final int EXAMINED_TRACES = 300;
+    private static final int EXAMINED_TRACES = 200;
 
     private static final int COUNTED_TRACES = 20_000;
 
@@ -155,8 +156,18 @@ public final class Population {
         if (!source.isLarge(selection) || selection.relatesSpans()) {
             return scanned();
         }
-        List<StratumMember> found = source.find(selection, COUNTED_TRACES);
-        if (found.size() <= EXAMINED_TRACES) {
+        PageQueries.Positions positions = source.find(selection, COUNTED_TRACES);
+        List<StratumMember> found =
+                positions.traces().stream()
+                        .map(
+                                one ->
+                                        new StratumMember(
+                                                one.traceId(),
+                                                0,
+                                                Figures.unixMillis(one.startNanos()) / 1000))
+                        .toList();
+        double each = 1 / positions.share();
+        if (found.size() <= EXAMINED_TRACES && each == 1) {
             return new Population(
                     source,
                     selection,
@@ -165,14 +176,15 @@ public final class Population {
                     Weights.NONE,
                     stored);
         }
-        double each =
-                found.size() < COUNTED_TRACES
-                        ? 1
-                        : (COUNTED_TRACES - 1) / found.getLast().lot() / COUNTED_TRACES;
+        if (found.isEmpty()) {
+            // Its blocks have very many matches at other times.
+            return scanned();
+        }
+        List<StratumMember> examined = found.stream().limit(EXAMINED_TRACES).toList();
         // Failed traces are examined apart, or a few of them would be missed.
         List<StratumMember> failed = source.withErrors(found, selection);
         Census both = new Census(census.plan());
-        both.add(censusOf(kind -> kind != Kind.ERROR, found.subList(0, EXAMINED_TRACES)));
+        both.add(censusOf(kind -> kind != Kind.ERROR, examined));
         both.add(
                 censusOf(
                         kind -> kind == Kind.ERROR,
@@ -183,7 +195,7 @@ public final class Population {
                 both,
                 Basis.FOUND,
                 new Weights(
-                        each * found.size() / EXAMINED_TRACES,
+                        each * found.size() / examined.size(),
                         each * Math.max(1, (double) failed.size() / TESTED_MEMBERS)),
                 stored);
     }

@@ -72,13 +72,7 @@ final class DeferredMatches {
         int matches = Math.ceilDiv(SURPLUS * task.limits().traces(), block.meta().totalRecords());
         SearchTask ranking =
                 tasks.computeIfAbsent(Math.max(SURPLUS, matches), task::withPositionsFrom);
-        return new PlannedJob(
-                new Job(job.tenant(), ranking, block, job.subset()),
-                scan.place(),
-                scan.rowGroup(),
-                scan.startNanos(),
-                scan.endNanos(),
-                scan.bytes());
+        return scan.with(ranking);
     }
 
     static boolean isAllowedIn(PlannedJob job) {

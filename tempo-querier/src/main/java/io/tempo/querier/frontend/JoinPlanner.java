@@ -29,7 +29,7 @@ import java.util.TreeMap;
  */
 final class JoinPlanner {
     /** Few enough that the split traces of some minutes keep several processors busy. */
-    private static final int TRACES_PER_JOB = 2_048;
+    static final int TRACES_PER_JOB = 2_048;
 
     /**
      * Each job costs requests to all its places, so many small blocks are divided by time first.
@@ -37,6 +37,7 @@ final class JoinPlanner {
     private static final int PLACES_PER_JOB = 16;
 
     private final Task.OfTables<?> task;
+    private final int tracesPerJob;
 
     /** By ascending start. */
     private final List<PlaceShare> places;
@@ -52,8 +53,9 @@ final class JoinPlanner {
         int traces;
     }
 
-    private JoinPlanner(Task.OfTables<?> task, Collection<PlaceShare> shares) {
+    private JoinPlanner(Task.OfTables<?> task, Collection<PlaceShare> shares, int tracesPerJob) {
         this.task = task;
+        this.tracesPerJob = tracesPerJob;
         this.places =
                 shares.stream()
                         .filter(share -> !share.traces().isEmpty())
@@ -69,10 +71,16 @@ final class JoinPlanner {
 
     /** The jobs for the traces of some shares, of which each place has one; newest first. */
     static List<PlannedJob> plan(Task.OfTables<?> task, Collection<PlaceShare> shares) {
-        JoinPlanner planner = new JoinPlanner(task, shares);
+        return plan(task, shares, TRACES_PER_JOB);
+    }
+
+    /** Likewise, with at most so many traces in a job. */
+    static List<PlannedJob> plan(
+            Task.OfTables<?> task, Collection<PlaceShare> shares, int tracesPerJob) {
+        JoinPlanner planner = new JoinPlanner(task, shares, tracesPerJob);
         TraceIds all = TraceIds.union(shares.stream().map(PlaceShare::traces).toList());
-        for (int from = 0; from < all.size(); from += TRACES_PER_JOB) {
-            planner.addRange(all.slice(from, Math.min(all.size(), from + TRACES_PER_JOB)));
+        for (int from = 0; from < all.size(); from += tracesPerJob) {
+            planner.addRange(all.slice(from, Math.min(all.size(), from + tracesPerJob)));
         }
         planner.open.values().forEach(planner::close);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
@@ -120,7 +128,7 @@ final class JoinPlanner {
         for (int place : holders) {
             batch.byPlace.computeIfAbsent(place, _ -> new TraceIds.Builder()).add(id);
         }
-        if (++batch.traces == TRACES_PER_JOB) {
+        if (++batch.traces == tracesPerJob) {
             close(open.remove(key));
         }
     }

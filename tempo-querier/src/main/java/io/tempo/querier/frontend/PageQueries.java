@@ -7,8 +7,10 @@ import io.tempo.core.census.StratumMember;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.Place;
 import io.tempo.querier.job.CensusTask;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.DoubleAccumulator;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +44,11 @@ public final class PageQueries {
 
     /** About what a span takes in a block. */
     private static final long SPAN_BYTES = 80;
+
+    /** So few traces share no pages of their blocks, so small jobs read them side by side. */
+    private static final int FEW_TRACES = 500;
+
+    private static final int FEW_TRACES_PER_JOB = 64;
 
     private final QuerySession session;
     private final TraceLookup lookup;
@@ -144,22 +152,60 @@ public final class PageQueries {
     }
 
     /**
+     * The traces of a search by ascending lot.
+     *
+     * @param share it has all whose lot is at most this; 1 if it has all
+     */
+    public record Positions(List<TracePosition> traces, double share) {}
+
+    /**
      * The first traces of which a part matches, without reading what a list would show of them.
      *
-     * @param search needs no whole traces
+     * @param search in random order; needs no whole traces
      */
-    public List<TracePosition> positions(SearchTask search) throws InterruptedException {
+    public Positions positions(SearchTask search) throws InterruptedException {
         SearchTask task = search.withPositionsFrom(1);
-        TopTraces top =
-                new TopTraces(task.order(), task.limits().traces(), () -> 0, Long.MAX_VALUE);
+        int limit = task.limits().traces();
+        SearchRequest window =
+                new SearchRequest(task.startNanos(), task.endNanos(), 0, () -> false);
+        TopTraces top = new TopTraces(task.order(), limit, () -> 0, Long.MAX_VALUE);
+        DoubleAccumulator share = new DoubleAccumulator(Math::min, 1);
+        SearchTask ofAnyTime = task.atAnyTime();
         session.runInOrder(
-                session.newestFirst(
-                        task, session.select(task), session.config().search().targetBytesPerJob()),
-                (_, result) ->
-                        task.answerOf(result)
-                                .traces()
-                                .forEach(match -> top.add(TraceMatch.at(TracePosition.of(match)))));
-        return top.results().stream().map(TracePosition::of).toList();
+                // The result for a whole block serves both sides of a comparison, and later pages.
+                session
+                        .newestFirst(
+                                task,
+                                session.select(task),
+                                session.config().search().targetBytesPerJob())
+                        .stream()
+                        .map(
+                                job ->
+                                        task.isCacheable() && job.job().scope().block().isPresent()
+                                                ? job.with(ofAnyTime)
+                                                : job)
+                        .toList(),
+                (_, result) -> {
+                    List<TraceMatch> found = task.answerOf(result).traces();
+                    share.accumulate(shareOf(found, limit));
+                    found.stream()
+                            .filter(
+                                    match ->
+                                            window.overlaps(
+                                                    match.startNanos(), match.durationNanos()))
+                            .forEach(match -> top.add(TraceMatch.at(TracePosition.of(match))));
+                });
+        share.accumulate(shareOf(top.results(), limit));
+        return new Positions(
+                top.results().stream()
+                        .map(TracePosition::of)
+                        .filter(one -> TraceOrder.shareUpTo(one.traceId()) <= share.get())
+                        .toList(),
+                share.get());
+    }
+
+    private static double shareOf(List<TraceMatch> found, int limit) {
+        return found.size() < limit ? 1 : TraceOrder.shareUpTo(found.getLast().traceId());
     }
 
     /** Those of some traces that a search finds, each joined from its parts. */
@@ -192,6 +238,10 @@ public final class PageQueries {
         TraceIds all = TraceIds.of(seconds.keySet());
         LongSummaryStatistics times =
                 traces.stream().mapToLong(StratumMember::second).summaryStatistics();
+        int tracesPerJob =
+                copies == TraceSubset.Copies.FIRST && all.size() <= FEW_TRACES
+                        ? FEW_TRACES_PER_JOB
+                        : JoinPlanner.TRACES_PER_JOB;
         List<PlannedJob> jobs = new ArrayList<>();
         for (Sources sources : session.sources()) {
             List<PlaceShare> shares =
@@ -218,7 +268,7 @@ public final class PageQueries {
                                                                                     seconds.get(
                                                                                             id)))))
                             .toList();
-            JoinPlanner.plan(task, shares)
+            JoinPlanner.plan(task, shares, tracesPerJob)
                     .forEach(job -> jobs.add(job.with(TraceSubset.ALL.from(copies))));
         }
         return jobs;

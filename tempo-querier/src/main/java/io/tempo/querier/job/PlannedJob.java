@@ -60,6 +60,12 @@ public record PlannedJob(
         return Math.max(1, job.scope().partitionCount());
     }
 
+        /** Another task on the same data. */
+    public PlannedJob with(Task<?> task) {
+        Job other = new Job(job.tenant(), task, job.scope(), job.subset());
+        return new PlannedJob(other, place, rowGroup, startNanos, endNanos, bytes);
+    }
+
     /** The same job on some of its traces. */
     public PlannedJob with(TraceSubset subset) {
         Job some = new Job(job.tenant(), job.task(), job.scope(), subset);

@@ -184,6 +184,10 @@ class StoredCensusProperties {
         SpanSource source =
                 new SpanSource()
                         .add(NOW, 40_000, server("web", 1))
+                        .add(
+                                BEFORE,
+                                100,
+                                server("web", 1).with("coupon", "spring").failing("earlier"))
                         .add(NOW, 400, server("web", 1).with("coupon", "spring"))
                         .inBlocks(_ -> 0);
         Selection spring =
@@ -193,6 +197,8 @@ class StoredCensusProperties {
         RequestReport report = source.ask(traces -> Requests.count(traces, spring, 10));
 
         assertThat(report.estimated()).containsExactly("requests", "cells");
+        assertThat(report.requests()).isEqualTo(400);
+        assertThat(report.failedRequests()).isZero();
     }
 
     @Example

@@ -42,6 +42,10 @@ public final class ColumnCache {
 
         /** The traces that a block shares with others. */
         SHARED_TRACES("parquet-shared-traces", 0),
+
+        /** A whole trace of a rare query, which each request of a page reads. */
+        TRACE_COPY("parquet-trace-copy", 1),
+
         /** The census in the index of a local block, which no other cache holds. */
         CENSUS("parquet-census", 1),
 

@@ -39,7 +39,7 @@ public non-sealed interface LivePart extends RecentPart {
      *
      * @param create quick, and called without a guarantee that its result is kept
      */
-    default <T> T shared(Class<T> type, Supplier<T> create) {
+    default <T> T derived(Class<T> type, Supplier<T> create) {
         return create.get();
     }
 

@@ -1,12 +1,11 @@
 package io.tempo.core.index.sample;
 
 import io.tempo.core.block.BlockReader;
+import io.tempo.core.block.TraceCopies;
 import io.tempo.core.census.Census;
 import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.StratumMember;
-import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.index.file.IndexPart;
@@ -14,7 +13,6 @@ import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.file.StoredPage;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.parquet.ReadGate;
 
 import java.io.ByteArrayOutputStream;
@@ -146,20 +144,7 @@ final class SampleBuilder implements IndexPart.Builder {
     }
 
     private void copy(List<TraceId> traces, IndexWriter out) throws IOException {
-        Map<TraceId, byte[]> encoded = new HashMap<>();
-        for (SpanColumns columns : block.findTraces(TraceIds.of(traces), ReadGate.OPEN)) {
-            TraceLayout layout = TraceLayout.of(columns);
-            for (int trace = 0; trace < layout.traceCount; trace++) {
-                int from = layout.traceSpanStart[trace];
-                encoded.put(
-                        columns.traceId(layout.traces[trace]),
-                        TraceEncoder.encode(
-                                columns,
-                                layout.spans,
-                                from,
-                                layout.traceSpanStart[trace + 1] - from));
-            }
-        }
+        Map<TraceId, byte[]> encoded = TraceCopies.read(block, TraceIds.of(traces), ReadGate.OPEN);
         ByteArrayOutputStream page = new ByteArrayOutputStream();
         for (TraceId id : traces) {
             byte[] trace = encoded.remove(id);
