@@ -1,4 +1,5 @@
 import type { Range } from '../state/range';
+import type { Changes } from './changes';
 import { askJson } from './client';
 import type { Example, Impact } from './errors';
 import { stepOf } from './metrics';
@@ -34,11 +35,17 @@ export interface Incident {
 export interface Incidents {
   /** The newest first. */
   incidents: Incident[];
+  /** The comparison of the first, if it was asked for and the server had it at hand. */
+  changes?: Changes | null;
   warnings: string[];
 }
 
-export function incidentsOf(q: string, range: Range, signal: AbortSignal): Promise<Incidents> {
+export function incidentsOf(q: string, range: Range, signal: AbortSignal, withChanges = false): Promise<Incidents> {
   // Steps that moved with the clock would give an incident another start each time.
   const step = stepOf(range);
-  return askJson('api/incidents', { q, start: step * Math.ceil(range.start / step), end: range.end, step }, signal);
+  return askJson(
+    'api/incidents',
+    { q, start: step * Math.ceil(range.start / step), end: range.end, step, changes: withChanges ? 'true' : undefined },
+    signal,
+  );
 }

@@ -46,13 +46,16 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
   const against = againstOf(address);
   const releases = useReleases(range, against === 'version');
   const query = selecting(address.q ?? '');
+  // Until the user chooses, the newest incident is compared; or of versions, those of the newest release.
+  const opensOnIncident = against === 'before' && !address.against && !address.selstart;
   const found = useAnswer(
-    async (signal) => (against === 'before' ? { range, ...(await incidentsOf(query, range, signal)) } : undefined),
+    async (signal) =>
+      against === 'before'
+        ? { query, range, ...(await incidentsOf(query, range, signal, opensOnIncident)) }
+        : undefined,
     [against === 'before', query, range],
   );
   const incidents = found.value?.incidents.filter(({ compared }) => compared) ?? [];
-  // Until the user chooses, the newest incident is compared; or of versions, those of the newest release.
-  const opensOnIncident = against === 'before' && !address.against && !address.selstart;
   const view =
     against === 'version' && !address.service
       ? { ...address, ...parametersOf(releases.value?.[0]) }
@@ -65,7 +68,13 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
   const compared = (opensOnIncident && found.value?.range) || range;
   const sides = waits ? undefined : sidesOf(view, compared);
   const { value, failure, running } = useAnswer(
-    async (signal) => sides && { sides, changes: await changesOf(sides, signal, true) },
+    async (signal) =>
+      sides && {
+        sides,
+        changes:
+          (opensOnIncident && found.value?.query === query && found.value.changes) ||
+          (await changesOf(sides, signal, true)),
+      },
     [JSON.stringify(sides), compared],
   );
   const isComparable = value && value.changes.current.sample.traces > 0 && value.changes.baseline.sample.traces > 0;

@@ -107,7 +107,12 @@ final class PageCheck {
         switch (path) {
             case "/api/requests" -> checkRequests(answer);
             case "/api/errors" -> checkErrors(answer);
-            case "/api/changes" -> checkChanges(answer, parameters);
+            case "/api/changes" -> checkChanges(answer);
+            case "/api/incidents" -> {
+                if (answer.hasNonNull("changes")) {
+                    checkChanges(answer.path("changes"));
+                }
+            }
             case "/api/map" -> checkMap(answer, !"false".equals(parameters.get("calls")));
             default -> {}
         }
@@ -147,7 +152,9 @@ final class PageCheck {
         compare(Sum.FAILED_ROOTS_BY_CAUSE, failed, estimated);
     }
 
-    private void checkChanges(JsonNode answer, Map<String, String> parameters) {
+    private void checkChanges(JsonNode answer) {
+        start = answer.at("/current/startUnixMs").asLong() / 1000;
+        end = answer.at("/current/endUnixMs").asLong() / 1000;
         Set<String> blamed = new HashSet<>();
         for (JsonNode finding : answer.path("findings")) {
             if (WORSE.contains(finding.path("kind").asText())) {
@@ -158,7 +165,7 @@ final class PageCheck {
         planted.retainAll(Set.of("auth", "fraud"));
         planted.add(Marketplace.SERVICE);
         // What fills a third of the baseline may count as usual.
-        long baselineStart = Long.parseLong(parameters.get("baselineStart"));
+        long baselineStart = answer.at("/baseline/startUnixMs").asLong() / 1000;
         boolean isClear =
                 filter != MarketFilter.MERCHANT
                         && market.hasIncidentAt(start)

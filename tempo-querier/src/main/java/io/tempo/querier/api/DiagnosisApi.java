@@ -89,7 +89,12 @@ final class DiagnosisApi {
                 Math.max(
                         stepSeconds(parameters, selection),
                         Math.ceilDiv(selection.seconds(), MAX_INCIDENT_STEPS));
-        return answer(api, caller, selection, source -> Incidents.find(source, selection, step));
+        boolean withChanges = parameters.bool("changes", false);
+        return answer(
+                api,
+                caller,
+                selection,
+                source -> Incidents.find(source, selection, step, withChanges));
     }
 
     ErrorReport errors(Parameters parameters, Caller caller)
@@ -129,7 +134,8 @@ final class DiagnosisApi {
                 api,
                 caller,
                 current,
-                source -> Changes.between(source, current, baseline, withAttributes, withValues));
+                source ->
+                        new Changes(source, current, baseline).report(withAttributes, withValues));
     }
 
     /** Makes an answer from some traces. */

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * Says what changed between two selections of traces: takes a sample of each, merges them into a
- * {@link CallTree}, and ranks its {@link Differences}.
+ * {@link CallTree}, and ranks its {@link Differences}. Not thread-safe.
  */
 public final class Changes {
 
@@ -38,33 +38,21 @@ public final class Changes {
     /** So many findings get queries of their own. */
     private static final int EXAMINED = 3;
 
-    private Changes() {}
+    private final Sides sides;
+    private final CallTree tree;
+    private final List<List<Difference>> ranked;
+    private final List<List<Difference>> shown;
+    private final TreeRows rows;
+    private final List<String> warnings;
+    private final List<ChangeReport.Finding> findings;
 
-    /**
-     * Searches for both selections and compares them, see {@link Sides}.
-     *
-     * @param withAttributes whether to compare attributes too, which takes two more searches
-     */
-    public static ChangeReport between(
-            TraceSource source, Selection current, Selection baseline, boolean withAttributes)
+    /** Searches for both selections and compares them, see {@link Sides}. */
+    public Changes(TraceSource source, Selection current, Selection baseline)
             throws InterruptedException {
-        return between(source, current, baseline, withAttributes, false);
-    }
-
-    /** The same; {@code withValues} adds the {@link OperationValues} of the first findings. */
-    public static ChangeReport between(
-            TraceSource source,
-            Selection current,
-            Selection baseline,
-            boolean withAttributes,
-            boolean withValues)
-            throws InterruptedException {
-        Sides sides = Sides.of(source, current, baseline);
+        sides = Sides.of(source, current, baseline);
         Traffic now = sides.now();
         Traffic before = sides.before();
-        boolean canNarrow = current.canBeNarrowed() && baseline.canBeNarrowed();
-        List<String> warnings = new ArrayList<>();
-        CallTree tree = new CallTree(now, before);
+        tree = new CallTree(now, before);
         List<Difference> differences =
                 new ArrayList<>(
                         before.traces().isEmpty()
@@ -73,17 +61,35 @@ public final class Changes {
         if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(sides, tree));
         }
-        List<List<Difference>> ranked = byOperation(differences);
-        List<List<Difference>> shown = ranked.subList(0, Math.min(MAX_FINDINGS, ranked.size()));
+        ranked = byOperation(differences);
+        shown = ranked.subList(0, Math.min(MAX_FINDINGS, ranked.size()));
         List<WeightedTrace> both =
                 Stream.concat(now.traces().stream(), before.traces().stream()).toList();
-        TreeRows rows =
+        rows =
                 new TreeRows(
                         tree,
                         shown.stream().map(one -> one.getFirst().nodes().getFirst()).toList(),
                         ServiceNames.of(source, current, both));
-        warnings.addAll(ManyNames.warnings(now.population(), both, rows.services));
-        List<ChangeReport.Finding> findings = findings(sides, shown, tree, rows);
+        warnings = ManyNames.warnings(now.population(), both, rows.services);
+        findings = findings(sides, shown, tree, rows);
+    }
+
+    /** Compares two selections, and gives their {@link #report} without values. */
+    public static ChangeReport between(
+            TraceSource source, Selection current, Selection baseline, boolean withAttributes)
+            throws InterruptedException {
+        return new Changes(source, current, baseline).report(withAttributes, false);
+    }
+
+    /**
+     * The findings and the tree.
+     *
+     * @param withAttributes whether to compare attributes too, which takes two more searches
+     * @param withValues whether to add the {@link OperationValues} of the first findings
+     */
+    public ChangeReport report(boolean withAttributes, boolean withValues)
+            throws InterruptedException {
+        List<String> all = new ArrayList<>(warnings);
         List<Operation> roots =
                 shown.stream()
                         .limit(EXAMINED)
@@ -91,25 +97,27 @@ public final class Changes {
                         .map(node -> node.root().operation())
                         .toList();
         List<ErrorImpact.Field> attributes =
-                withAttributes && canNarrow
+                withAttributes
+                                && sides.current().canBeNarrowed()
+                                && sides.baseline().canBeNarrowed()
                         ? DifferingAttributes.of(sides, findings, roots)
                         : List.of();
         List<OperationValues> values =
                 withValues
                         ? OperationValues.of(
-                                sides, tree, leading(shown, findings), rows.services, warnings)
+                                sides, tree, leading(shown, findings), rows.services, all)
                         : List.of();
-        warnings.addAll(warnings(tree, now, before));
+        all.addAll(warnings(tree, sides.now(), sides.before()));
         return new ChangeReport(
                 findings,
                 ranked.size() - shown.size(),
                 attributes,
                 values,
-                side(current, now),
-                side(baseline, before),
+                side(sides.current(), sides.now()),
+                side(sides.baseline(), sides.before()),
                 rows.rows(),
                 tree.nodes().size() - rows.rows().size(),
-                warnings.stream().distinct().toList());
+                all.stream().distinct().toList());
     }
 
     /** Beside a real change, the attributes of what is always so would be a false lead. */

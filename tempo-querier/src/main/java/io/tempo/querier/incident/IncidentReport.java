@@ -10,8 +10,10 @@ import java.util.List;
  *
  * @param incidents the ongoing ones first, then those that ended last; the worst first within each
  * @param stepMs the precision of starts and ends
+ * @param changes the comparison of the first incident, with values; may be null
  */
-public record IncidentReport(List<Incident> incidents, long stepMs, List<String> warnings) {
+public record IncidentReport(
+        List<Incident> incidents, long stepMs, ChangeReport changes, List<String> warnings) {
 
     /**
      * A period in which one operation differed from the time before.

@@ -19,6 +19,7 @@ import io.tempo.querier.incident.IncidentReport.Incident;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -64,6 +65,9 @@ public final class Incidents {
     private final List<Found> found = new ArrayList<>();
     private final Set<String> warnings = new LinkedHashSet<>();
 
+    /** Only the first comparison, since each holds its samples. It usually explains the worst. */
+    private final Map<Comparison, Changes> kept = new HashMap<>();
+
     /** An incident whose consequences are still collected. */
     private record Found(Period period, Incident incident) {}
 
@@ -97,8 +101,13 @@ public final class Incidents {
         releases = new Releases(source, plan);
     }
 
-    /** The incidents that reach into the time range, with starts and ends in steps of a length. */
-    public static IncidentReport find(TraceSource source, Selection selection, long stepSeconds)
+    /**
+     * The incidents that reach into the time range, with starts and ends in steps of a length.
+     *
+     * @param withChanges whether to add the comparison of the first, if that costs no new samples
+     */
+    public static IncidentReport find(
+            TraceSource source, Selection selection, long stepSeconds, boolean withChanges)
             throws InterruptedException {
         Incidents incidents = new Incidents(source, selection, stepSeconds);
         List<ErrorReport.Group> errors =
@@ -109,15 +118,22 @@ public final class Incidents {
         incidents.addFailing(errors);
         incidents.addTraffic();
         incidents.warnings.addAll(incidents.population.warnings());
-        return new IncidentReport(
+        List<Incident> sorted =
                 incidents.found.stream()
                         .map(Found::incident)
                         .sorted(
                                 Comparator.comparing((Incident one) -> !one.ongoing())
                                         .thenComparingLong(
                                                 one -> -one.endUnixMs() / (1000 * stepSeconds)))
-                        .toList(),
+                        .toList();
+        Changes first =
+                withChanges && !sorted.isEmpty()
+                        ? incidents.kept.get(sorted.getFirst().compared())
+                        : null;
+        return new IncidentReport(
+                sorted,
                 1000 * stepSeconds,
+                first == null ? null : first.report(false, true),
                 List.copyOf(incidents.warnings));
     }
 
@@ -154,13 +170,16 @@ public final class Incidents {
     private void compare(Period period, List<Suspect> alike, List<Suspect> all, List<Suspect> open)
             throws InterruptedException {
         Comparison times = comparisonOf(period);
-        ChangeReport report =
-                Changes.between(
+        Changes changes =
+                new Changes(
                         source,
                         new Selection(selection.query(), times.start(), times.end()),
                         new Selection(
-                                selection.query(), times.baselineStart(), times.baselineEnd()),
-                        false);
+                                selection.query(), times.baselineStart(), times.baselineEnd()));
+        if (kept.isEmpty()) {
+            kept.put(times, changes);
+        }
+        ChangeReport report = changes.report(false, false);
         Map<Finding, Incident> leading = new LinkedHashMap<>();
         for (Finding finding : report.findings()) {
             CallPath path = CallPath.of(report, finding);

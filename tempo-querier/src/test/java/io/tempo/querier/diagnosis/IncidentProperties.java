@@ -58,7 +58,7 @@ class IncidentProperties {
                                         / 2);
             }
             List<Incident> incidents =
-                    source.ask(traces -> Incidents.find(traces, RANGE, STEP)).incidents();
+                    source.ask(traces -> Incidents.find(traces, RANGE, STEP, false)).incidents();
             if (planted == Planted.NOTHING) {
                 assertThat(incidents).isEmpty();
                 continue;
@@ -110,7 +110,23 @@ class IncidentProperties {
                                 Incidents.find(
                                         traces,
                                         Selection.of("", 1000 + 4 * 60, 999 + 40 * 60),
-                                        60));
+                                        60,
+                                        true));
+        IncidentReport.Comparison times = report.incidents().getFirst().compared();
+        assertThat(report.changes())
+                .usingRecursiveComparison()
+                .isEqualTo(
+                        source.ask(
+                                traces ->
+                                        new Changes(
+                                                        traces,
+                                                        Selection.of(
+                                                                "", times.start(), times.end()),
+                                                        Selection.of(
+                                                                "",
+                                                                times.baselineStart(),
+                                                                times.baselineEnd()))
+                                                .report(false, true)));
 
         assertThat(report.incidents())
                 .singleElement()
@@ -139,7 +155,7 @@ class IncidentProperties {
         Selection shop = Selection.of("{ resource.service.name = `shop` }", 1200, 1199 + 16 * 60);
 
         IncidentReport report =
-                source.inBlocks(_ -> 0).ask(traces -> Incidents.find(traces, shop, 60));
+                source.inBlocks(_ -> 0).ask(traces -> Incidents.find(traces, shop, 60, false));
 
         assertThat(report.incidents())
                 .singleElement()
@@ -217,7 +233,7 @@ class IncidentProperties {
     }
 
     private static List<Incident> inTwentyMinutes(SpanSource source) throws Exception {
-        return source.ask(traces -> Incidents.find(traces, Selection.of("", 1200, 2399), 60))
+        return source.ask(traces -> Incidents.find(traces, Selection.of("", 1200, 2399), 60, false))
                 .incidents();
     }
 
