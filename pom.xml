@@ -71,11 +71,14 @@
     <version.testcontainers>2.0.5</version.testcontainers>
     <version.duckdb>1.5.6.0</version.duckdb>
     <version.hardwood>1.0.1.Final</version.hardwood>
+    <version.jacoco>0.8.16</version.jacoco>
     <version.snappy>1.1.10.12</version.snappy>
     <tempo.test.parallelism>2</tempo.test.parallelism>
     <!-- The optimizing compiler costs short tests more than it saves. tests/integration runs with it, like a server. -->
     <tempo.test.jvmArgs>-Xmx1500m -Xmn500m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</tempo.test.jvmArgs>
     <tempo.test.classes>concurrent</tempo.test.classes>
+    <!-- The profile "coverage" sets it. -->
+    <tempo.test.agent/>
   </properties>
 
   <dependencyManagement>
@@ -316,7 +319,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>${tempo.test.jvmArgs} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
+          <argLine>@{tempo.test.agent} ${tempo.test.jvmArgs} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Each report would repeat the class path. -->
           <enablePropertiesElement>false</enablePropertiesElement>
@@ -363,6 +366,53 @@
             <configuration>
               <excludedGroups>slow</excludedGroups>
               <excludes><exclude>**/*Properties.java</exclude><exclude>**/*$*</exclude></excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- All tests append to one file, since most code is tested from other modules too. "antrun:run" makes the report from it. -->
+    <profile>
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${version.jacoco}</version>
+            <executions>
+              <execution>
+                <goals><goal>prepare-agent</goal></goals>
+                <configuration>
+                  <propertyName>tempo.test.agent</propertyName>
+                  <destFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</destFile>
+                  <includes><include>io.tempo.*</include></includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.1.0</version>
+            <inherited>false</inherited>
+            <dependencies>
+              <dependency><groupId>org.jacoco</groupId><artifactId>org.jacoco.ant</artifactId><version>${version.jacoco}</version></dependency>
+            </dependencies>
+            <configuration>
+              <target>
+                <taskdef name="report" classname="org.jacoco.ant.ReportTask"/>
+                <report>
+                  <executiondata><file file="target/jacoco.exec"/></executiondata>
+                  <structure name="tempo">
+                    <classfiles>
+                      <fileset dir="." includes="tempo-*/target/classes/io/tempo/**/*.class tempo-core/*/target/classes/io/tempo/**/*.class" excludes="**/proto/**"/>
+                    </classfiles>
+                    <sourcefiles encoding="UTF-8"><dirset dir="." includes="tempo-*/src/main/java tempo-core/*/src/main/java"/></sourcefiles>
+                  </structure>
+                  <html destdir="target/coverage"/>
+                  <xml destfile="target/coverage.xml"/>
+                </report>
+              </target>
             </configuration>
           </plugin>
         </plugins>

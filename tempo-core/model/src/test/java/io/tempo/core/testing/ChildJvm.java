@@ -2,6 +2,7 @@ package io.tempo.core.testing;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,7 @@ import java.util.regex.Pattern;
 
 /**
  * A Java process of a test. Its output goes to a file; failures show the end of it. Ends with this
- * JVM at the latest.
+ * JVM at the latest. If this JVM records its coverage, so does the process.
  */
 public final class ChildJvm implements AutoCloseable {
 
@@ -94,6 +95,9 @@ public final class ChildJvm implements AutoCloseable {
                             "-XX:-BytecodeVerificationRemote",
                             "--enable-native-access=ALL-UNNAMED",
                             "--sun-misc-unsafe-memory-access=allow"));
+            ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                    .filter(option -> option.startsWith("-javaagent:") && option.contains("jacoco"))
+                    .forEach(command::add);
             command.addAll(options);
             command.addAll(List.of("-cp", classPath, mainClass));
             command.addAll(arguments);
