@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/operations.md says what to do about each.
+# Alert rules for Prometheus. docs/operations.md says what to do about each, and docs/kafka.md for those about Kafka.
 groups:
   - name: tempo
     rules:

@@ -89,10 +89,12 @@ final class MonitoringTest {
 
     @Test
     void theManualHasALineForEachAlert() throws IOException {
-        String manual = Files.readString(Checkout.find("docs/operations.md").orElseThrow());
+        String manual =
+                Files.readString(Checkout.find("docs/operations.md").orElseThrow())
+                        + Files.readString(Checkout.find("docs/kafka.md").orElseThrow());
         assertThat(Pattern.compile("\\| `(Tempo\\w+)` \\|").matcher(manual).results())
                 .extracting(row -> row.group(1))
-                .isEqualTo(texts("alert"));
+                .containsExactlyInAnyOrderElementsOf(texts("alert"));
     }
 
     @Test
