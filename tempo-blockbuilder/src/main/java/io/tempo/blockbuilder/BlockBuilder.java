@@ -2,13 +2,13 @@ package io.tempo.blockbuilder;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
-import io.tempo.core.ingest.kafka.KafkaClientSettings;
-import io.tempo.core.ingest.kafka.KafkaClients;
 import io.tempo.core.ingest.kafka.PartitionLag;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.SpanLogThread;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
+import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockStore;
 

@@ -1,7 +1,7 @@
 package io.tempo.blockbuilder;
 
-import io.tempo.core.ingest.kafka.KafkaClientSettings;
 
+import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.tempo.blockbuilder.StoredSpans.BlockKey;
-import io.tempo.core.ingest.kafka.KafkaClients;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionSize;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;

@@ -1,7 +1,7 @@
 package io.tempo.blockbuilder;
 
-import io.tempo.core.ingest.kafka.KafkaClients;
 
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.producer.Producer;

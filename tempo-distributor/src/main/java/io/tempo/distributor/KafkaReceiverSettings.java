@@ -1,7 +1,7 @@
 package io.tempo.distributor;
 
 import io.tempo.core.config.KafkaReceiverConfig;
-import io.tempo.core.ingest.kafka.KafkaClientSettings;
+import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.tls.ClientTls;
 
 import org.apache.kafka.clients.consumer.ConsumerConfig;

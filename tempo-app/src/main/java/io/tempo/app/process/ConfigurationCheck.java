@@ -13,7 +13,7 @@ import io.tempo.core.config.loader.TenantLimits;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
-import io.tempo.core.ingest.kafka.KafkaClientSettings;
+import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.distributor.Receivers;
 import io.tempo.distributor.forward.Forwarders;

@@ -5,10 +5,10 @@ import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.LiveStoreConfig;
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
-import io.tempo.core.ingest.kafka.KafkaClientSettings;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.SectionSize;
 
+import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 

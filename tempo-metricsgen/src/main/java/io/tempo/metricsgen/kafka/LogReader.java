@@ -4,7 +4,6 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
-import io.tempo.core.ingest.kafka.KafkaClients;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionLag;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
@@ -15,6 +14,7 @@ import io.tempo.core.ingest.kafka.SpanLogReader.Leave;
 import io.tempo.core.ingest.kafka.SpanLogThread;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.metricsgen.MetricsGenerator;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;

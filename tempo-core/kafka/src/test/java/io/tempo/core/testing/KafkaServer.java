@@ -1,7 +1,7 @@
 package io.tempo.core.testing;
 
-import io.tempo.core.ingest.kafka.KafkaClients;
 
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import org.apache.kafka.clients.admin.Admin;
 
 import java.util.Map;

@@ -2,6 +2,7 @@ package io.tempo.core.ingest.kafka;
 
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.retry.Backoff;
 
 import org.apache.kafka.clients.consumer.Consumer;

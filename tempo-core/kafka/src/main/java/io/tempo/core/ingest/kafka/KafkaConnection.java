@@ -2,6 +2,7 @@ package io.tempo.core.ingest.kafka;
 
 import io.tempo.core.config.IngestConfig;
 
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;

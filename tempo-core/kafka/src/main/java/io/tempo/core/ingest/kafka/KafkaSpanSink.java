@@ -6,6 +6,7 @@ import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.ingest.kafka.ProduceMetrics.Failure;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TraceGroups;

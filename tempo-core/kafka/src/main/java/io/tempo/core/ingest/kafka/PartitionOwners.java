@@ -1,6 +1,8 @@
 package io.tempo.core.ingest.kafka;
 
 import io.tempo.core.config.IngestConfig;
+import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.retry.Backoff;
 
 import org.apache.kafka.clients.admin.Admin;

@@ -2,6 +2,7 @@ package io.tempo.core.ingest.kafka;
 
 import io.tempo.core.config.IngestConfig;
 
+import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 

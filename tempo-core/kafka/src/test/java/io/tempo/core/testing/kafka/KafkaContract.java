@@ -3,7 +3,7 @@ package io.tempo.core.testing.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.ingest.kafka.KafkaClients;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.testing.KafkaServer;
 
 import org.apache.kafka.clients.admin.Admin;

@@ -1,6 +1,6 @@
 package io.tempo.core.testing.kafka;
 
-import io.tempo.core.ingest.kafka.KafkaClients;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.testing.BatchDamage;
 import io.tempo.core.testing.KafkaServer;
 

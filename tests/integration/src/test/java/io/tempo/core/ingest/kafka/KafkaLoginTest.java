@@ -9,6 +9,8 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
 
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
+import io.tempo.core.ingest.kafka.client.MskIamLogin;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.SharedBroker;
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.testing.SharedBroker;
 
 import org.apache.kafka.clients.admin.Admin;

@@ -1,4 +1,4 @@
-package io.tempo.core.ingest.kafka;
+package io.tempo.core.ingest.kafka.client;
 
 import io.tempo.core.tls.ClientTls;
 

@@ -1,4 +1,4 @@
-package io.tempo.core.ingest.kafka;
+package io.tempo.core.ingest.kafka.client;
 
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.schema.Secret;
@@ -128,7 +128,7 @@ public final class KafkaClientSettings {
     }
 
     /**
-     * Settings of the consumer of a {@link SpanLogReader}, to be added to.
+     * Settings of the consumer of a {@code SpanLogReader}, to be added to.
      *
      * @throws IllegalArgumentException as {@link #of}
      */
@@ -214,7 +214,7 @@ public final class KafkaClientSettings {
     }
 
     /** A duration in milliseconds, as Kafka takes it. */
-    static long atLeast(Duration duration, long millis) {
+    public static long atLeast(Duration duration, long millis) {
         return Math.clamp(duration.toMillis(), millis, Integer.MAX_VALUE / 4);
     }
 }

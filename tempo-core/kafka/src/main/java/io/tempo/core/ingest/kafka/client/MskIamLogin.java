@@ -1,4 +1,4 @@
-package io.tempo.core.ingest.kafka;
+package io.tempo.core.ingest.kafka.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 

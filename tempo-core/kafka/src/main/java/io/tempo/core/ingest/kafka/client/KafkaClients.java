@@ -1,4 +1,4 @@
-package io.tempo.core.ingest.kafka;
+package io.tempo.core.ingest.kafka.client;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
