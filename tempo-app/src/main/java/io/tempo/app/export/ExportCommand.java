@@ -142,7 +142,7 @@ public final class ExportCommand implements Callable<Integer> {
                         : "tenant " + named + " has no blocks; the tenants are: " + known);
     }
 
-    private void write(TraceSource source, boolean parquet)
+    private void write(ExportSource source, boolean parquet)
             throws IOException, CommandFailedException {
         if (file == null) {
             // System.out would use the terminal's character set, and hide a closed pipe.
@@ -178,7 +178,7 @@ public final class ExportCommand implements Callable<Integer> {
         }
     }
 
-    private static CountedOutput write(TraceSource source, OutputStream out, boolean parquet)
+    private static CountedOutput write(ExportSource source, OutputStream out, boolean parquet)
             throws IOException, CommandFailedException {
         try (CountedOutput output =
                 new CountedOutput(parquet ? new SpanTableFile(out) : new OtlpJsonLines(out))) {

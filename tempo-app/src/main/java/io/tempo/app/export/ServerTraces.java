@@ -34,7 +34,7 @@ import java.util.function.Consumer;
  * Traces of a running server: searches for them, newest first, and fetches each by its id. A search
  * has a limit, so the next one ends at the start of the oldest trace found so far.
  */
-final class ServerTraces implements TraceSource {
+final class ServerTraces implements ExportSource {
 
     private static final int PAGE = 1000;
 

@@ -35,7 +35,7 @@ import java.util.function.Consumer;
  * Reads traces from object storage. The blocks of the time range are merged into a temporary one
  * that has the matching traces, whole, and is read from its beginning to its end.
  */
-final class StoredTraces implements TraceSource {
+final class StoredTraces implements ExportSource {
 
     /** Blocks this close to the time range are read too, for other parts of its traces. */
     private static final long REACH_NANOS = TimeUnit.HOURS.toNanos(1);

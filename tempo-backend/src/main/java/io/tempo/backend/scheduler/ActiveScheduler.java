@@ -96,7 +96,7 @@ final class ActiveScheduler {
                                 context.blocks(),
                                 context.sizes(),
                                 new CompactionOutlook(ledger, context, merges, jobLock),
-                                context.time(),
+                                context.clocks(),
                                 context.settings().quietAfter(),
                                 SILENCE));
         this.redactions =
@@ -113,7 +113,7 @@ final class ActiveScheduler {
                                 jobLock));
         this.retention = new Retention(ledger, context, expired, holds, redactions);
         this.disk = new DiskSpace(ledger, context, expired);
-        this.since = context.time().nanos();
+        this.since = context.clocks().nanos();
     }
 
     Ledger ledger() {
@@ -201,7 +201,7 @@ final class ActiveScheduler {
     }
 
     private Optional<BlockJob> nextRedaction(String worker) throws IOException {
-        Set<UUID> excluded = ledger.state().excluded(context.time().now());
+        Set<UUID> excluded = ledger.state().excluded(context.clocks().now());
         for (RedactionQueue.Step step = redactions.next(excluded);
                 step != null;
                 step = redactions.next(excluded)) {
@@ -224,7 +224,7 @@ final class ActiveScheduler {
     }
 
     private List<BlockMeta> inputs(TenantId tenant, List<BlockMeta> blocks) {
-        return context.blocks().blocks(tenant).asInputs(blocks, context.time().now());
+        return context.blocks().blocks(tenant).asInputs(blocks, context.clocks().now());
     }
 
     private BlockJob begin(MergeQueue.Merge merge, String worker) throws IOException {
@@ -241,9 +241,9 @@ final class ActiveScheduler {
     }
 
     private BlockJob begin(BlockJob job, String worker, UUID redaction) throws IOException {
-        RunningJob running = RunningJob.of(job, worker, context.time().now(), redaction);
+        RunningJob running = RunningJob.of(job, worker, context.clocks().now(), redaction);
         ledger.changeNowStoreLater(state -> state.with(running));
-        heartbeatNanos.put(job.id(), context.time().nanos());
+        heartbeatNanos.put(job.id(), context.clocks().nanos());
         return job;
     }
 
@@ -286,7 +286,7 @@ final class ActiveScheduler {
         String flag = BlockStore.key(tenant, block, BlockStore.NO_COMPACT_FLAG);
         try {
             Instant flagged = context.store().objects().stat(flag).modified();
-            return flagged.isAfter(context.time().now().minus(FLAGS_COUNT));
+            return flagged.isAfter(context.clocks().now().minus(FLAGS_COUNT));
         } catch (NoSuchObjectException none) {
             return false;
         }
@@ -297,7 +297,7 @@ final class ActiveScheduler {
         if (ledger.state().job(id).isEmpty()) {
             return indexes.isWanted(id);
         }
-        heartbeatNanos.put(id, context.time().nanos());
+        heartbeatNanos.put(id, context.clocks().nanos());
         return true;
     }
 
@@ -465,7 +465,7 @@ final class ActiveScheduler {
      * @param blamed blocks to exclude from jobs for a while
      */
     private void fail(RunningJob job, List<UUID> blamed, String reason) throws IOException {
-        Instant now = context.time().now();
+        Instant now = context.clocks().now();
         List<BlockFailure> failures = new ArrayList<>();
         for (UUID block : blamed) {
             BlockFailure before = ledger.state().failure(block).orElse(null);
@@ -494,7 +494,7 @@ final class ActiveScheduler {
 
     private void ended(RunningJob job, boolean succeeded, String outcome) {
         FinishedJobs.Finished end =
-                new FinishedJobs.Finished(job, context.time().now(), succeeded, outcome);
+                new FinishedJobs.Finished(job, context.clocks().now(), succeeded, outcome);
         finished.add(end);
         context.metrics().ended(end);
         heartbeatNanos.remove(job.id());
@@ -506,11 +506,11 @@ final class ActiveScheduler {
     /** Gives up the jobs of dead workers, and retries unfinished commits. */
     void maintain() throws IOException {
         if (ledger.state().retention().since() == null) {
-            spareBlocksBefore(context.time().now());
+            spareBlocksBefore(context.clocks().now());
         }
         giveUpLostJobs();
         ledger.state().commits().forEach(this::finish);
-        Instant now = context.time().now();
+        Instant now = context.clocks().now();
         if (ledger.state().failures().stream().anyMatch(f -> f.isForgotten(now))) {
             ledger.change(state -> state.withoutFailures(f -> f.isForgotten(now)));
         }
@@ -566,9 +566,9 @@ final class ActiveScheduler {
 
     private void giveUpLostJobs() throws IOException {
         synchronized (jobLock) {
-            Instant oldest = context.time().now().minus(context.settings().deadJobTimeout());
+            Instant oldest = context.clocks().now().minus(context.settings().deadJobTimeout());
             for (RunningJob job : ledger.state().jobs()) {
-                if (context.time()
+                if (context.clocks()
                         .hasPassed(SILENCE, heartbeatNanos.getOrDefault(job.id(), since))) {
                     fail(
                             job,

@@ -97,8 +97,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                         context.store().objects(),
                         STATE,
                         name,
-                        context.time().clock(),
-                        context.time().nanoTime());
+                        context.clocks().clock(),
+                        context.clocks().nanoTime());
         this.local = new LocalRedactions(context, refresh);
         this.finished = new FinishedJobs(context.settings().rememberedJobs());
         MeterRegistry registry = context.metrics().registry();
@@ -247,7 +247,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     }
 
     private void reportToLeaseHolder() {
-        Instant now = context.time().monotonic();
+        Instant now = context.clocks().monotonic();
         if (!context.settings().monolithic() || now.isBefore(reportedAt.plus(Lease.RENEWAL))) {
             return;
         }
@@ -267,7 +267,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     private boolean isTempoAtWork(ActiveScheduler now) throws IOException {
         boolean before = paused;
         Optional<Instant> seen = TempoScheduler.lastSeen(context.store().objects());
-        Instant silentSince = context.time().now().minus(TempoScheduler.SILENCE);
+        Instant silentSince = context.clocks().now().minus(TempoScheduler.SILENCE);
         paused = seen.filter(silentSince::isBefore).isPresent();
         if (seen.isPresent() && !paused) {
             // Tempo may only be down, and its retention may be longer than the default.
@@ -345,7 +345,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     /** Accepts redactions, whether or not this process has the lease. */
     public Redactions redactions() {
-        return new Redactions(state, context.store().objects(), context.time().clock());
+        return new Redactions(state, context.store().objects(), context.clocks().clock());
     }
 
     /** Changes the shared state through the lease while this process has it. */

@@ -4,12 +4,12 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.JobKind;
 import io.tempo.backend.scheduler.retention.RetentionHolds;
+import io.tempo.backend.scheduler.state.Clocks;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.Lifetime;
 import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerState;
-import io.tempo.backend.scheduler.state.Time;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.TenantId;
@@ -130,19 +130,19 @@ final class MergeQueue {
     }
 
     private boolean isDue() {
-        Time time = context.time();
+        Clocks clocks = context.clocks();
         Duration interval = context.settings().receivedBlocksInterval();
-        if (!begun || time.hasPassed(interval, takenInAt)) {
+        if (!begun || clocks.hasPassed(interval, takenInAt)) {
             takeIn();
             return true;
         }
-        return changed && time.hasPassed(context.settings().minCycleInterval(), plannedAt);
+        return changed && clocks.hasPassed(context.settings().minCycleInterval(), plannedAt);
     }
 
     private void takeInFullMerges() {
         if (context.settings().limits().tiered()
-                && context.time().hasPassed(context.settings().minCycleInterval(), countedAt)) {
-            countedAt = context.time().nanos();
+                && context.clocks().hasPassed(context.settings().minCycleInterval(), countedAt)) {
+            countedAt = context.clocks().nanos();
             context.blocks().tenants().forEach(this::takeInFullMerges);
         }
     }
@@ -182,7 +182,7 @@ final class MergeQueue {
 
     private void takeIn() {
         begun = true;
-        takenInAt = context.time().nanos();
+        takenInAt = context.clocks().nanos();
         countedAt = takenInAt;
         takenIn.clear();
         Set<UUID> all = new HashSet<>();
@@ -201,9 +201,9 @@ final class MergeQueue {
 
     /** Takes one merge of each tenant in turn, so that a large tenant does not hold up others. */
     private void plan(SchedulerState state) {
-        plannedAt = context.time().nanos();
+        plannedAt = context.clocks().nanos();
         changed = false;
-        Set<UUID> excluded = state.excluded(context.time().now());
+        Set<UUID> excluded = state.excluded(context.clocks().now());
         List<Offer> offers = new ArrayList<>();
         for (TenantId tenant : context.blocks().tenants()) {
             Offer offer = offer(tenant, excluded, state.retention().since());
@@ -291,7 +291,7 @@ final class MergeQueue {
         if (policy.disabled()) {
             return List.of();
         }
-        Set<UUID> excluded = state.excluded(context.time().now());
+        Set<UUID> excluded = state.excluded(context.clocks().now());
         List<BlockMeta> live = context.blocks().blocks(tenant).live();
         List<BlockMeta> free =
                 live.stream()
@@ -310,7 +310,7 @@ final class MergeQueue {
         List<BlockMeta> live = context.blocks().blocks(tenant).live();
         return policy.disabled()
                 ? Duration.ZERO
-                : MergeSelection.unmergedAge(live, limits(policy), context.time().now());
+                : MergeSelection.unmergedAge(live, limits(policy), context.clocks().now());
     }
 
     private MergeLimits limits(CompactionPolicy policy) {
@@ -322,7 +322,7 @@ final class MergeQueue {
     private List<List<BlockMeta>> select(
             List<BlockMeta> live, List<BlockMeta> free, CompactionPolicy policy, Instant since) {
         MergeLimits limits = limits(policy);
-        Instant now = context.time().now();
+        Instant now = context.clocks().now();
         List<List<BlockMeta>> merges = new ArrayList<>();
         List<BlockMeta> large = free;
         if (hasManyBlocks) {

@@ -35,7 +35,7 @@ final class SchedulerStatusPage {
 
     private SchedulerStatusPage(SchedulerContext context) {
         this.context = context;
-        this.now = context.time().now();
+        this.now = context.clocks().now();
     }
 
     /** The page of the active scheduler. */

@@ -5,13 +5,13 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.scheduler.state.BlockSizes;
+import io.tempo.backend.scheduler.state.Clocks;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.Disk;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerMetrics;
 import io.tempo.backend.scheduler.state.SchedulerSettings;
-import io.tempo.backend.scheduler.state.Time;
 import io.tempo.backend.worker.BlockIndexer;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.core.block.BlockMeta;
@@ -139,7 +139,7 @@ final class Simulation {
                                     indexes,
                                     list,
                                     new BlockSizes(store.objects()),
-                                    new Time(clock, () -> passed.toNanos()),
+                                    new Clocks(clock, () -> passed.toNanos()),
                                     new SchedulerMetrics(metrics),
                                     recent,
                                     () -> disk.room(),

@@ -76,16 +76,16 @@ final class JaegerJson {
         }
         JaegerSpan jaeger = new JaegerSpan();
         jaeger.span
-                .setTraceId(in.id(json, "traceID", Ids.TRACE_BYTES))
-                .setSpanId(in.id(json, "spanID", Ids.SPAN_BYTES))
-                .setParentSpanId(in.id(json, "parentSpanID", Ids.SPAN_BYTES))
+                .setTraceId(in.id(json, "traceID", OtlpIds.TRACE_BYTES))
+                .setSpanId(in.id(json, "spanID", OtlpIds.SPAN_BYTES))
+                .setParentSpanId(in.id(json, "parentSpanID", OtlpIds.SPAN_BYTES))
                 .setName(in.text(json, "operationName"));
         jaeger.times(in.nanos(in.number(json, "startTime")), in.nanos(in.number(json, "duration")));
         for (JsonNode reference : in.objects(json, "references")) {
             jaeger.references.add(
                     new JaegerSpan.Reference(
-                            in.id(reference, "traceID", Ids.TRACE_BYTES),
-                            in.id(reference, "spanID", Ids.SPAN_BYTES),
+                            in.id(reference, "traceID", OtlpIds.TRACE_BYTES),
+                            in.id(reference, "spanID", OtlpIds.SPAN_BYTES),
                             !in.text(reference, "refType").equals("FOLLOWS_FROM")));
         }
         tags(json, "tags", jaeger.tags);

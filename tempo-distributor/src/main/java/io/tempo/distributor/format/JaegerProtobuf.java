@@ -72,7 +72,7 @@ public enum JaegerProtobuf implements SpanDecoder {
         in.beginSpan();
         while (in.next()) {
             switch (in.field()) {
-                case 1 -> jaeger.span.setTraceId(Ids.padded(in.bytes()));
+                case 1 -> jaeger.span.setTraceId(OtlpIds.padded(in.bytes()));
                 case 2 -> jaeger.span.setSpanId(in.bytes());
                 case 3 -> jaeger.span.setName(in.text());
                 case 4 -> jaeger.references.add(reference(in));
@@ -110,7 +110,7 @@ public enum JaegerProtobuf implements SpanDecoder {
         in.enter("SpanRef");
         while (in.next()) {
             switch (in.field()) {
-                case 1 -> trace = Ids.padded(in.bytes());
+                case 1 -> trace = OtlpIds.padded(in.bytes());
                 case 2 -> span = in.bytes();
                 case 3 -> type = in.varint();
                 default -> in.skip();

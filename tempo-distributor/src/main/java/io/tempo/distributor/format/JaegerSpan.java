@@ -72,13 +72,13 @@ final class JaegerSpan {
 
     private void parentAndLinks() {
         ByteString parent = span.getParentSpanId();
-        if (Ids.isAbsent(parent)) {
+        if (OtlpIds.isAbsent(parent)) {
             parent = firstInTrace(true);
         }
-        if (Ids.isAbsent(parent)) {
+        if (OtlpIds.isAbsent(parent)) {
             parent = firstInTrace(false);
         }
-        span.setParentSpanId(Ids.isAbsent(parent) ? ByteString.EMPTY : parent);
+        span.setParentSpanId(OtlpIds.isAbsent(parent) ? ByteString.EMPTY : parent);
         Reference toParent = new Reference(span.getTraceId(), parent, true);
         for (Reference reference : references) {
             if (!reference.equals(toParent)) {

@@ -90,8 +90,8 @@ public enum JaegerThrift implements SpanDecoder {
             switch (in.field()) {
                 case 1 -> low = in.i64();
                 case 2 -> high = in.i64();
-                case 3 -> jaeger.span.setSpanId(Ids.span(in.i64()));
-                case 4 -> jaeger.span.setParentSpanId(Ids.span(in.i64()));
+                case 3 -> jaeger.span.setSpanId(OtlpIds.span(in.i64()));
+                case 4 -> jaeger.span.setParentSpanId(OtlpIds.span(in.i64()));
                 case 5 -> jaeger.span.setName(in.text());
                 case 6 -> {
                     for (int n = in.list(); n > 0; n--) {
@@ -109,7 +109,7 @@ public enum JaegerThrift implements SpanDecoder {
                 default -> in.skip();
             }
         }
-        jaeger.span.setTraceId(Ids.trace(high, low));
+        jaeger.span.setTraceId(OtlpIds.trace(high, low));
         jaeger.times(start, duration);
         return jaeger;
     }
@@ -129,7 +129,7 @@ public enum JaegerThrift implements SpanDecoder {
                 default -> in.skip();
             }
         }
-        return new JaegerSpan.Reference(Ids.trace(high, low), Ids.span(span), type == 0);
+        return new JaegerSpan.Reference(OtlpIds.trace(high, low), OtlpIds.span(span), type == 0);
     }
 
     private static void log(ThriftFields in, JaegerSpan span) throws RequestException {

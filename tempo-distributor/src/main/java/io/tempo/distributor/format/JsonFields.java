@@ -194,7 +194,7 @@ final class JsonFields extends FieldReader {
 
     /** An id of up to this many bytes in hex; empty if it is absent. */
     ByteString id(JsonNode object, String name, int bytes) {
-        ByteString id = Ids.fromHex(text(object, name), bytes);
+        ByteString id = OtlpIds.fromHex(text(object, name), bytes);
         if (id == null) {
             unexpected(name, "up to " + 2 * bytes + " hex digits", object.path(name));
             return ByteString.EMPTY;

@@ -66,9 +66,9 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
     }
 
     private static void idsAndName(JsonFields in, JsonNode json, Span.Builder span) {
-        span.setTraceId(in.id(json, "traceId", Ids.TRACE_BYTES))
-                .setSpanId(in.id(json, "id", Ids.SPAN_BYTES))
-                .setParentSpanId(in.id(json, "parentId", Ids.SPAN_BYTES))
+        span.setTraceId(in.id(json, "traceId", OtlpIds.TRACE_BYTES))
+                .setSpanId(in.id(json, "id", OtlpIds.SPAN_BYTES))
+                .setParentSpanId(in.id(json, "parentId", OtlpIds.SPAN_BYTES))
                 .setName(in.text(json, "name"));
     }
 

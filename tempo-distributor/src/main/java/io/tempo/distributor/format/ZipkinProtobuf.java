@@ -31,7 +31,7 @@ public record ZipkinProtobuf(boolean parseStringTags) implements SpanDecoder {
         in.enter("Span");
         while (in.next()) {
             switch (in.field()) {
-                case 1 -> zipkin.span.setTraceId(Ids.padded(in.bytes()));
+                case 1 -> zipkin.span.setTraceId(OtlpIds.padded(in.bytes()));
                 case 2 -> zipkin.span.setParentSpanId(in.bytes());
                 case 3 -> zipkin.span.setSpanId(in.bytes());
                 case 4 -> zipkin.span.setKind(kind((int) in.varint()));

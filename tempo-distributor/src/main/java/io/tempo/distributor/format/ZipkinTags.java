@@ -122,8 +122,8 @@ final class ZipkinTags {
         if (parts.length < 4) {
             return Optional.empty();
         }
-        ByteString trace = Ids.fromHex(parts[0], Ids.TRACE_BYTES);
-        ByteString span = Ids.fromHex(parts[1], Ids.SPAN_BYTES);
+        ByteString trace = OtlpIds.fromHex(parts[0], OtlpIds.TRACE_BYTES);
+        ByteString span = OtlpIds.fromHex(parts[1], OtlpIds.SPAN_BYTES);
         return attributes(parts[3])
                 .filter(attributes -> trace != null && span != null)
                 .map(

@@ -37,8 +37,8 @@ public final class ZipkinThrift implements SpanDecoder {
             switch (in.field()) {
                 case 1 -> low = in.i64();
                 case 3 -> zipkin.span.setName(in.text());
-                case 4 -> zipkin.span.setSpanId(Ids.span(in.i64()));
-                case 5 -> zipkin.span.setParentSpanId(Ids.span(in.i64()));
+                case 4 -> zipkin.span.setSpanId(OtlpIds.span(in.i64()));
+                case 5 -> zipkin.span.setParentSpanId(OtlpIds.span(in.i64()));
                 case 6 -> {
                     for (int n = in.list(); n > 0; n--) {
                         zipkin.annotations.add(annotation(in));
@@ -55,7 +55,7 @@ public final class ZipkinThrift implements SpanDecoder {
                 default -> in.skip();
             }
         }
-        zipkin.span.setTraceId(Ids.trace(high, low));
+        zipkin.span.setTraceId(OtlpIds.trace(high, low));
         return zipkin;
     }
 

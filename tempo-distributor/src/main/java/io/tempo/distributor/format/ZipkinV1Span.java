@@ -52,7 +52,7 @@ final class ZipkinV1Span {
     long durationNanos;
 
     void addTo(OtlpAssembler out) throws RequestException {
-        if (Ids.isAbsent(span.getParentSpanId())
+        if (OtlpIds.isAbsent(span.getParentSpanId())
                 || span.getParentSpanId().equals(span.getSpanId())) {
             span.clearParentSpanId();
         }

@@ -28,7 +28,7 @@ final class ZipkinV2Span {
     ZipkinEndpoint remote = ZipkinEndpoint.NONE;
 
     void addTo(OtlpAssembler out, boolean parseStringTags) throws RequestException {
-        if (Ids.isAbsent(span.getParentSpanId())
+        if (OtlpIds.isAbsent(span.getParentSpanId())
                 || span.getParentSpanId().equals(span.getSpanId())) {
             span.clearParentSpanId();
         }

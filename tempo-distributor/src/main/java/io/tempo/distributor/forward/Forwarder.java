@@ -78,18 +78,20 @@ final class Forwarder implements AutoCloseable {
     }
 
     /** Sends the filtered request to all endpoints, and waits for their answers. */
-    Delivery forward(TenantId tenant, byte[] request) {
+    ForwardResult forward(TenantId tenant, byte[] request) {
         List<byte[]> messages = new ArrayList<>();
         try {
             split(filter.apply(request), messages);
         } catch (IOException e) {
-            return Delivery.failure(e.getMessage());
+            return ForwardResult.failure(e.getMessage());
         }
-        List<CompletableFuture<Delivery>> calls = new ArrayList<>();
+        List<CompletableFuture<ForwardResult>> calls = new ArrayList<>();
         for (OtlpExporter exporter : exporters) {
             messages.forEach(message -> calls.add(exporter.export(tenant, message)));
         }
-        return calls.stream().map(CompletableFuture::join).reduce(Delivery.COMPLETE, Delivery::and);
+        return calls.stream()
+                .map(CompletableFuture::join)
+                .reduce(ForwardResult.COMPLETE, ForwardResult::and);
     }
 
     /** Halves a request until its parts fit. A single span that does not is sent as it is. */

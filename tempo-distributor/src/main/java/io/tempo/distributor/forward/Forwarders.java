@@ -210,12 +210,12 @@ public final class Forwarders implements SpanSink, AutoCloseable {
 
         private void send(byte[] request) {
             try {
-                Delivery delivery = target.forwarder.forward(key.tenant, request);
-                String problems = String.join("; ", delivery.problems());
-                rejectedSpans.increment((double) delivery.rejectedSpans());
-                if (delivery.failed()) {
+                ForwardResult result = target.forwarder.forward(key.tenant, request);
+                String problems = String.join("; ", result.problems());
+                rejectedSpans.increment((double) result.rejectedSpans());
+                if (result.failed()) {
                     drop(sendFailures, problems);
-                } else if (delivery.rejectedSpans() > 0) {
+                } else if (result.rejectedSpans() > 0) {
                     warnings.warn(
                             rejectedSpans,
                             "forwarder {} lost spans of tenant {}: {}",

@@ -54,7 +54,7 @@ final class OtlpExporter {
     }
 
     /** Sends a request; a failure is part of the result. */
-    CompletableFuture<Delivery> export(TenantId tenant, byte[] request) {
+    CompletableFuture<ForwardResult> export(TenantId tenant, byte[] request) {
         return call(tenant, request)
                 .exceptionallyCompose(
                         failure ->
@@ -116,16 +116,16 @@ final class OtlpExporter {
         return Optional.empty();
     }
 
-    private Delivery accepted(byte[] answer) {
+    private ForwardResult accepted(byte[] answer) {
         ExportTracePartialSuccess partial;
         try {
             partial = ExportTraceServiceResponse.parseFrom(answer).getPartialSuccess();
         } catch (InvalidProtocolBufferException e) {
-            return Delivery.failure(address + " answered something that is not OTLP");
+            return ForwardResult.failure(address + " answered something that is not OTLP");
         }
         return partial.getRejectedSpans() <= 0
-                ? Delivery.COMPLETE
-                : Delivery.rejection(
+                ? ForwardResult.COMPLETE
+                : ForwardResult.rejection(
                         partial.getRejectedSpans(),
                         "%s rejected %d spans: %s"
                                 .formatted(
@@ -134,8 +134,8 @@ final class OtlpExporter {
                                         partial.getErrorMessage()));
     }
 
-    private Delivery failed(Throwable failure) {
-        return Delivery.failure(
+    private ForwardResult failed(Throwable failure) {
+        return ForwardResult.failure(
                 cause(failure) instanceof ArmeriaStatusException status
                         ? "%s answered %s: %s"
                                 .formatted(

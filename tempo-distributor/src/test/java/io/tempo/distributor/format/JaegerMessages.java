@@ -93,14 +93,15 @@ public final class JaegerMessages {
     public static byte[] protobuf(Batch batch) {
         Message spans = new Message();
         for (Span span : batch.spans) {
-            Message out = new Message().with(1, Ids.trace(span.traceIdHigh, span.traceIdLow));
-            out.with(2, Ids.span(span.spanId)).with(3, span.operationName);
+            Message out = new Message().with(1, OtlpIds.trace(span.traceIdHigh, span.traceIdLow));
+            out.with(2, OtlpIds.span(span.spanId)).with(3, span.operationName);
             for (SpanRef to : orEmpty(span.references)) {
-                Message reference = new Message().with(1, Ids.trace(to.traceIdHigh, to.traceIdLow));
+                Message reference =
+                        new Message().with(1, OtlpIds.trace(to.traceIdHigh, to.traceIdLow));
                 out.with(
                         4,
                         reference
-                                .with(2, Ids.span(to.spanId))
+                                .with(2, OtlpIds.span(to.spanId))
                                 .with(3, (long) to.refType.getValue()));
             }
             out.with(6, time(span.startTime)).with(7, time(span.duration)).tags(8, span.tags);

@@ -154,11 +154,11 @@ class MappingTest {
         assertThat(read.scope().getName()).isEqualTo("db");
         assertThat(read.attributes()).isEmpty();
         assertThat(read.span().getKind()).isEqualTo(Span.SpanKind.SPAN_KIND_CLIENT);
-        assertThat(read.span().getParentSpanId()).isEqualTo(Ids.span(6));
+        assertThat(read.span().getParentSpanId()).isEqualTo(OtlpIds.span(6));
         assertThat(read.span().getEvents(0).getName()).isEqualTo("retry");
         assertThat(read.span().getLinksList())
                 .extracting(Span.Link::getSpanId)
-                .containsExactly(Ids.span(4), Ids.span(5));
+                .containsExactly(OtlpIds.span(4), OtlpIds.span(5));
     }
 
     @ParameterizedTest

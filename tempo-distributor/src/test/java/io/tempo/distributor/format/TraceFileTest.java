@@ -165,7 +165,7 @@ class TraceFileTest {
         read(utf8(JAEGER));
         assertThat(spans.getFirst().attributes())
                 .isEqualTo(Map.of("big", 9007199254740993L, "share", 1.0));
-        assertThat(spans.getFirst().span().getParentSpanId()).isEqualTo(Ids.span(2));
+        assertThat(spans.getFirst().span().getParentSpanId()).isEqualTo(OtlpIds.span(2));
     }
 
     @Test

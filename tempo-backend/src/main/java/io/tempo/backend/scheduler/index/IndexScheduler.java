@@ -3,7 +3,7 @@ package io.tempo.backend.scheduler.index;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.scheduler.state.BlockSizes;
-import io.tempo.backend.scheduler.state.Time;
+import io.tempo.backend.scheduler.state.Clocks;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
@@ -67,7 +67,7 @@ public final class IndexScheduler {
             BlockList blocks,
             BlockSizes sizes,
             Compaction compaction,
-            Time time,
+            Clocks clocks,
             Duration quiet,
             Duration silence) {}
 
@@ -90,11 +90,11 @@ public final class IndexScheduler {
 
     /** Assigns a job; empty if there is none for now. */
     public Optional<BlockJob> next(String worker) {
-        long began = parts.time().nanos();
+        long began = parts.clocks().nanos();
         Set<TenantId> all = parts.blocks().tenants();
         long leastBytes = all.size() > MANY_TENANTS ? SMALL_BYTES : 0;
         beginRoundIfDue(all);
-        while (!parts.time().hasPassed(LONGEST_CALL, began)) {
+        while (!parts.clocks().hasPassed(LONGEST_CALL, began)) {
             TenantId tenant = takeWaiting();
             if (tenant == null) {
                 break;
@@ -105,7 +105,8 @@ public final class IndexScheduler {
             try {
                 Optional<BlockJob> job = of(tenant).next(leastBytes);
                 if (job.isPresent()) {
-                    jobs.put(job.get().id(), new Running(job.get(), worker, parts.time().nanos()));
+                    jobs.put(
+                            job.get().id(), new Running(job.get(), worker, parts.clocks().nanos()));
                     addWaiting(tenant);
                     return job;
                 }
@@ -119,8 +120,8 @@ public final class IndexScheduler {
 
     private void beginRoundIfDue(Set<TenantId> all) {
         synchronized (waiting) {
-            if (!parts.time().monotonic().isBefore(roundDue)) {
-                roundDue = parts.time().monotonic().plus(ROUND);
+            if (!parts.clocks().monotonic().isBefore(roundDue)) {
+                roundDue = parts.clocks().monotonic().plus(ROUND);
                 waiting.addAll(all);
             }
         }
@@ -140,7 +141,7 @@ public final class IndexScheduler {
 
     /** Whether a job is a running index job. The call is also its heartbeat. */
     public boolean isWanted(UUID job) {
-        long now = parts.time().nanos();
+        long now = parts.clocks().nanos();
         return jobs.computeIfPresent(job, (_, r) -> new Running(r.job, r.worker, now)) != null;
     }
 
@@ -187,20 +188,20 @@ public final class IndexScheduler {
      * @throws IOException if the tenants with index files cannot be listed
      */
     public void maintain() throws IOException {
-        long began = parts.time().nanos();
+        long began = parts.clocks().nanos();
         for (Running running : jobs.values()) {
-            if (parts.time().hasPassed(parts.silence(), running.heardNanos)) {
+            if (parts.clocks().hasPassed(parts.silence(), running.heardNanos)) {
                 String reason = "worker " + running.worker + " stopped sending heartbeats";
                 report(running.job.id(), new BlockJobResult.Failed(reason));
             }
         }
-        if (!parts.time().monotonic().isBefore(searchDue)) {
+        if (!parts.clocks().monotonic().isBefore(searchDue)) {
             parts.store().tenants().forEach(this::of);
-            searchDue = parts.time().monotonic().plus(SEARCH_INTERVAL);
+            searchDue = parts.clocks().monotonic().plus(SEARCH_INTERVAL);
         }
         tenants.forEach(
                 (tenant, indexing) -> {
-                    boolean maySurvey = !parts.time().hasPassed(LONGEST_CALL, began);
+                    boolean maySurvey = !parts.clocks().hasPassed(LONGEST_CALL, began);
                     attempt(tenant, () -> indexing.update(maySurvey));
                 });
         tenants.values().removeIf(TenantIndexing::isGone);

@@ -75,7 +75,7 @@ final class TenantIndexing {
                                 files.catalog().orElseThrow(),
                                 running,
                                 failed,
-                                parts.time().now()));
+                                parts.clocks().now()));
         job.ifPresent(begun -> running.addAll(ids(begun.inputs())));
         return job;
     }
@@ -166,6 +166,6 @@ final class TenantIndexing {
     }
 
     private Instant monotonic() {
-        return parts.time().monotonic();
+        return parts.clocks().monotonic();
     }
 }

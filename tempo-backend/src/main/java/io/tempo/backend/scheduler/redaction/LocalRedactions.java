@@ -92,7 +92,7 @@ public final class LocalRedactions {
                 own.mark = recent.mark(redaction.tenant());
             }
             if (own.storedAt == null && recent.areStored(redaction.tenant(), own.mark)) {
-                own.storedAt = context.time().now();
+                own.storedAt = context.clocks().now();
             }
             if (own.storedAt != null && !own.purged && redaction.hidden() != null) {
                 obstacle = recent.purge(redaction.tenant(), own.storedAt).orElse(null);
@@ -158,7 +158,8 @@ public final class LocalRedactions {
             report.write(entry.putObject(redaction.id().toString()));
             if (!report.stored() || report.obstacle() != null) {
                 // Changes every minute, which shows the lease holder that this process is alive.
-                entry.put("heartbeat", "" + TimeUnit.NANOSECONDS.toMinutes(context.time().nanos()));
+                entry.put(
+                        "heartbeat", "" + TimeUnit.NANOSECONDS.toMinutes(context.clocks().nanos()));
             }
         }
         JsonNode published = document.path(KEY).path(own.get());

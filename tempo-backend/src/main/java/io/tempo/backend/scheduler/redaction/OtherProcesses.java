@@ -88,10 +88,10 @@ public final class OtherProcesses {
     private boolean isSilent(String name, JsonNode entry) {
         Seen seen = awaited.get(name);
         if (seen == null || !seen.entry().equals(entry)) {
-            awaited.put(name, new Seen(entry, context.time().nanos()));
+            awaited.put(name, new Seen(entry, context.clocks().nanos()));
             return false;
         }
-        return context.time().hasPassed(SILENCE, seen.sinceNanos());
+        return context.clocks().hasPassed(SILENCE, seen.sinceNanos());
     }
 
     private void remove(String name) throws IOException {

@@ -72,7 +72,7 @@ final class RedactionLeftovers {
                     "replaced blocks are deleted after"
                             + " backend_worker.compaction.compacted_block_retention");
         }
-        Instant now = context.time().monotonic();
+        Instant now = context.clocks().monotonic();
         if (listings.isDue(now)) {
             listings.failed(now);
             try {

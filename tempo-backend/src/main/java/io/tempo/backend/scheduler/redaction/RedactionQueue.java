@@ -146,7 +146,7 @@ public final class RedactionQueue implements OpenRedactions {
         RedactionRun run = runs.get(redaction.id());
         if (redaction.erased()) {
             deleteOwnObjects(redaction);
-            change(redaction, r -> r.doneAt(context.time().now()));
+            change(redaction, r -> r.doneAt(context.clocks().now()));
             LOG.info("redaction {} is done: {} traces", redaction.id(), redaction.found());
         } else if (run != null) {
             return run.advance(redaction);
@@ -179,7 +179,7 @@ public final class RedactionQueue implements OpenRedactions {
     }
 
     private void fail(Redaction redaction, String problem) throws IOException {
-        change(redaction, r -> r.failedAt(context.time().now(), problem));
+        change(redaction, r -> r.failedAt(context.clocks().now(), problem));
         LOG.warn("redaction {} failed: {}", redaction.id(), problem);
         deleteOwnObjects(redaction);
     }

@@ -183,7 +183,7 @@ public final class RedactionRun {
             settled = false;
         } else if (!settled) {
             parts.refresh().run();
-            settledAt = context.time().nanos();
+            settledAt = context.clocks().nanos();
             settled = true;
         }
         return obstacle;
@@ -249,7 +249,7 @@ public final class RedactionRun {
     private Optional<String> failedBlock() {
         return ledger.state().failures().stream()
                 .filter(failure -> failure.tenant().equals(tenant))
-                .filter(failure -> failure.setsAside(context.time().now()))
+                .filter(failure -> failure.setsAside(context.clocks().now()))
                 .filter(failure -> !clean.contains(failure.block()))
                 .findFirst()
                 .map(
@@ -267,12 +267,12 @@ public final class RedactionRun {
                 return obstacle;
             }
             parts.refresh().run(); // writes the tenant index that other processes read
-            change(r -> r.rewrittenAt(context.time().now()));
+            change(r -> r.rewrittenAt(context.clocks().now()));
             return Optional.empty();
         }
         beginRound(redaction);
         Duration wait = context.settings().listPropagation();
-        if (!immediate && redaction.found() > 0 && !context.time().hasPassed(wait, roundBegan)) {
+        if (!immediate && redaction.found() > 0 && !context.clocks().hasPassed(wait, roundBegan)) {
             return Optional.of(
                     "other processes learn of the new blocks within %s, four storage.trace.blocklist_poll"
                             .formatted(GoDuration.format(wait)));
@@ -284,7 +284,7 @@ public final class RedactionRun {
                                 report -> round.equals(report.refreshed()),
                                 "refreshed its block list");
         if (obstacle.isEmpty()) {
-            change(r -> round.equals(r.rewritten()) ? r.hiddenAt(context.time().now()) : r);
+            change(r -> round.equals(r.rewritten()) ? r.hiddenAt(context.clocks().now()) : r);
             LOG.info("redaction {}: queries no longer find the traces", id);
         }
         return obstacle;
@@ -305,7 +305,7 @@ public final class RedactionRun {
     private void beginRound(Redaction redaction) {
         if (!redaction.rewritten().equals(round)) {
             round = redaction.rewritten();
-            roundBegan = context.time().nanos();
+            roundBegan = context.clocks().nanos();
             leftovers = null;
         }
     }
@@ -316,7 +316,7 @@ public final class RedactionRun {
             leftovers = new RedactionLeftovers(context, parts.deleter(), tenant);
         }
         Duration wait = context.settings().liveStoreCopies();
-        if (!context.time().hasPassed(wait, settledAt)) {
+        if (!context.clocks().hasPassed(wait, settledAt)) {
             return Optional.of(
                     "live-stores delete their copies within %s, mostly live_store.complete_block_timeout"
                             .formatted(GoDuration.format(wait)));

@@ -56,7 +56,7 @@ public final class BlockDeleter {
 
     /** Whether no running query can have planned to read a compacted block. */
     public boolean isDue(CompactedBlock block) {
-        Instant oldest = context.time().now().minus(context.settings().compactedRetention());
+        Instant oldest = context.clocks().now().minus(context.settings().compactedRetention());
         return block.compactedTime().isBefore(oldest);
     }
 
@@ -101,7 +101,7 @@ public final class BlockDeleter {
         ledger.check();
         try {
             new DeletedBlocks(context.store().objects())
-                    .add(tenant, received, context.time().now());
+                    .add(tenant, received, context.clocks().now());
         } catch (IOException e) {
             // A full disk has no room for the record until blocks are deleted.
             if (context.disk().room().usable() > FULL_DISK_BYTES) {

@@ -59,7 +59,7 @@ public final class BlockMarker {
                 // Already marked.
             }
         }
-        Instant now = context.time().now();
+        Instant now = context.clocks().now();
         Set<UUID> gone = Set.copyOf(blocks);
         TenantBlocks known = context.blocks().blocks(tenant);
         List<CompactedBlock> compacted =

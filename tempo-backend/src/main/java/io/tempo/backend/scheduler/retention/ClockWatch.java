@@ -1,6 +1,6 @@
 package io.tempo.backend.scheduler.retention;
 
-import io.tempo.backend.scheduler.state.Time;
+import io.tempo.backend.scheduler.state.Clocks;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,22 +18,22 @@ final class ClockWatch {
     private static final Duration TOLERANCE = Duration.ofMinutes(5);
     private static final Duration DISTRUST = Duration.ofHours(1);
 
-    private final Time time;
+    private final Clocks clocks;
     private Instant last;
     private long lastNanos;
     private boolean distrusted;
     private long distrustedSince;
 
-    ClockWatch(Time time) {
-        this.time = time;
-        this.last = time.now();
-        this.lastNanos = time.nanos();
+    ClockWatch(Clocks clocks) {
+        this.clocks = clocks;
+        this.last = clocks.now();
+        this.lastNanos = clocks.nanos();
     }
 
     /** Whether the clock has not jumped in the last hour, or since the start. */
     synchronized boolean isSteady() {
-        Instant now = time.now();
-        long nanos = time.nanos();
+        Instant now = clocks.now();
+        long nanos = clocks.nanos();
         Duration jump = Duration.between(last.plusNanos(nanos - lastNanos), now);
         if (jump.abs().compareTo(TOLERANCE) > 0) {
             LOG.warn(
@@ -42,7 +42,7 @@ final class ClockWatch {
                     now);
             distrusted = true;
             distrustedSince = nanos;
-        } else if (distrusted && time.hasPassed(DISTRUST, distrustedSince)) {
+        } else if (distrusted && clocks.hasPassed(DISTRUST, distrustedSince)) {
             distrusted = false;
         }
         last = now;

@@ -83,7 +83,7 @@ public final class DiskSpace {
             futile = 0;
             pause.succeeded();
         }
-        if (!hasRoomFor(0) && pause.isDue(context.time().monotonic())) {
+        if (!hasRoomFor(0) && pause.isDue(context.clocks().monotonic())) {
             deleteOldest(reserved(context.disk().room()));
         }
     }
@@ -143,7 +143,7 @@ public final class DiskSpace {
         LOG.error(
                 "the disk is nearly full, but deleting blocks frees no space; check for snapshots"
                         + " and hard links. No more blocks are deleted for {}",
-                GoDuration.format(pause.failed(context.time().monotonic())));
+                GoDuration.format(pause.failed(context.clocks().monotonic())));
         return false;
     }
 
@@ -166,7 +166,7 @@ public final class DiskSpace {
         for (long kept = 0; older > 0 && kept < reserved; older--) {
             kept += context.sizes().of(byAge.get(older - 1));
         }
-        Instant newest = context.time().now().minus(context.settings().linked());
+        Instant newest = context.clocks().now().minus(context.settings().linked());
         return byAge.subList(0, older).stream().filter(b -> b.endTime().isBefore(newest)).toList();
     }
 }

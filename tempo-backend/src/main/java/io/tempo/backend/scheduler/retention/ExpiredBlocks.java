@@ -214,7 +214,7 @@ public final class ExpiredBlocks {
     }
 
     private void listAsExpired(TenantId tenant, BlockMeta block, Expiry expiry) {
-        CompactedBlock compacted = new CompactedBlock(block, context.time().now());
+        CompactedBlock compacted = new CompactedBlock(block, context.clocks().now());
         context.blocks().update(tenant, List.of(), Set.of(), List.of(compacted), Set.of());
         markers(tenant).put(block.blockId(), Optional.of(expiry));
     }

@@ -41,7 +41,7 @@ final class Orphans {
 
     void delete(TenantId tenant) throws IOException {
         BlockStore store = context.store();
-        Set<UUID> now = store.remains(tenant, context.time().now().minus(AGE));
+        Set<UUID> now = store.remains(tenant, context.clocks().now().minus(AGE));
         now.removeAll(ledger.state().busy());
         for (Redaction redaction : ledger.state().openRedactions()) {
             now.remove(redaction.id());

@@ -79,14 +79,14 @@ public final class Retention {
      * @throws IOException if the blocks or the scheduler's state cannot be read or written
      */
     public void run() throws IOException {
-        long began = context.time().nanos();
+        long began = context.clocks().nanos();
         deletionIsDue |= holds.countDown();
         deletionIsDue |=
-                context.time().hasPassed(context.settings().retentionInterval(), deletedAt);
+                context.clocks().hasPassed(context.settings().retentionInterval(), deletedAt);
         Set<TenantId> unreadable = new HashSet<>();
         List<RetentionPlan.Tenant> tenants = tenants(unreadable);
         // In this order, so that a jump of the clock cannot be in the time and go unnoticed.
-        Instant now = context.time().now();
+        Instant now = context.clocks().now();
         boolean steady = holds.isClockSteady();
         RetentionPlan plan =
                 new RetentionPlan(
@@ -115,7 +115,7 @@ public final class Retention {
         }
         if (deletes) {
             deletionIsDue = false;
-            deletedAt = context.time().nanos();
+            deletedAt = context.clocks().nanos();
             context.metrics().retained(deletedAt - began);
             new DeletedBlocks(context.store().objects()).prune(now);
         }
@@ -262,7 +262,7 @@ public final class Retention {
 
     private void logSpared(RetentionPlan.Tenant tenant) {
         RetentionPolicy policy = tenant.policy().retention();
-        Instant oldest = context.time().now().minus(policy.blocks());
+        Instant oldest = context.clocks().now().minus(policy.blocks());
         List<BlockMeta> spared =
                 tenant.live().stream()
                         .filter(block -> policy.isSpared(block, ledger.state().retention().since()))

@@ -57,8 +57,8 @@ public final class RetentionHolds {
     public RetentionHolds(Ledger ledger, SchedulerContext context) {
         this.ledger = ledger;
         this.context = context;
-        this.clock = new ClockWatch(context.time());
-        this.recordedAt = context.time().nanos();
+        this.clock = new ClockWatch(context.clocks());
+        this.recordedAt = context.clocks().nanos();
         this.countedAt = recordedAt;
     }
 
@@ -101,7 +101,7 @@ public final class RetentionHolds {
                 context.settings()
                         .retentionInterval()
                         .plus(SHORT_OUTAGE)
-                        .plusNanos(context.time().nanos() - recordedAt);
+                        .plusNanos(context.clocks().nanos() - recordedAt);
         return lastPass != null && now.isAfter(lastPass.plus(explained));
     }
 
@@ -110,7 +110,7 @@ public final class RetentionHolds {
      * block cannot be undone, so it waits for holds, and for the pass that may begin one.
      */
     public Instant trustedTime(TenantId tenant, CompactionPolicy policy) {
-        Instant now = context.time().now();
+        Instant now = context.clocks().now();
         if (!clock.isSteady() || hasGap(now)) {
             return Instant.EPOCH;
         }
@@ -129,7 +129,7 @@ public final class RetentionHolds {
      * @return whether one has ended
      */
     boolean countDown() throws IOException {
-        long now = context.time().nanos();
+        long now = context.clocks().nanos();
         Duration passed = Duration.ofNanos(now - countedAt);
         countedAt = now;
         List<Hold> before = state().holds();
@@ -213,7 +213,7 @@ public final class RetentionHolds {
         boolean recorded = clockIsSteady && (isDue || gap || !policies.equals(before.policies()));
         store(recorded ? after.withPass(now, policies) : after);
         if (recorded) {
-            recordedAt = context.time().nanos();
+            recordedAt = context.clocks().nanos();
         }
     }
 
@@ -300,7 +300,7 @@ public final class RetentionHolds {
     void endIfUnused(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
         if (current(tenant.id()) != null
                 && tenant.blocks().stream().allMatch(plan::keeps)
-                && affected(tenant, plan, Instant.EPOCH, context.time().now()).isEmpty()
+                && affected(tenant, plan, Instant.EPOCH, context.clocks().now()).isEmpty()
                 && !isIncomplete(tenant.id())) {
             List<Hold> others = new ArrayList<>(state().holds());
             others.removeIf(hold -> hold.tenant().equals(tenant.id()));

@@ -28,7 +28,7 @@ public record SchedulerContext(
         IndexStore indexes,
         BlockList blocks,
         BlockSizes sizes,
-        Time time,
+        Clocks clocks,
         SchedulerMetrics metrics,
         RecentSpans recent,
         Disk disk,
@@ -59,7 +59,7 @@ public record SchedulerContext(
                 indexes,
                 blocks,
                 new BlockSizes(store.objects()),
-                new Time(clock, System::nanoTime),
+                new Clocks(clock, System::nanoTime),
                 new SchedulerMetrics(registry),
                 recent,
                 storage.backend() == StorageBackend.LOCAL

@@ -46,7 +46,7 @@ final class BucketClient {
 
     private final Bucket bucket;
     private final BucketSettings settings;
-    private final Outage outage = new Outage(System.nanoTime());
+    private final OutageWatch outage = new OutageWatch(System.nanoTime());
 
     BucketClient(Bucket bucket, BucketSettings settings) {
         this.bucket = bucket;

@@ -2,9 +2,9 @@ package io.tempo.core.ingest.kafka;
 
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.IngestConfig;
-
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;

@@ -1,8 +1,8 @@
 package io.tempo.core.ingest.kafka;
 
 import io.tempo.core.config.IngestConfig;
-
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;

@@ -1,9 +1,9 @@
 package io.tempo.core.ingest.kafka;
 
 import io.tempo.core.config.IngestConfig;
-
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;

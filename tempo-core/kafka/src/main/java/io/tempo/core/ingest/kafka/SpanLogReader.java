@@ -2,8 +2,8 @@ package io.tempo.core.ingest.kafka;
 
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.IngestConfig;
-
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.CloseOptions.GroupMembershipOperation;
 import org.apache.kafka.clients.consumer.CommitFailedException;

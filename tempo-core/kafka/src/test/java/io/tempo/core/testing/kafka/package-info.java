@@ -3,7 +3,8 @@
  * that it keeps as a real broker does.
  *
  * <p>It makes clients from the same settings as the real ones, so whatever takes {@link
- * io.tempo.core.ingest.kafka.client.KafkaClients} runs on it. With threads that wait for each other:
+ * io.tempo.core.ingest.kafka.client.KafkaClients} runs on it. With threads that wait for each
+ * other:
  *
  * <pre>{@code
  * try (SimulatedKafka kafka = SimulatedKafka.threaded()) {

@@ -161,7 +161,8 @@ public final class KafkaClientSettings {
      * The settings of a login; empty if there are no credentials.
      *
      * @param prefix of the three keys, for errors: {@code ingest.kafka.sasl_}
-     * @throws IllegalArgumentException if the mechanism is not supported, or a credential is missing
+     * @throws IllegalArgumentException if the mechanism is not supported, or a credential is
+     *     missing
      */
     public static Map<String, Object> sasl(
             String prefix, String mechanism, String username, Secret password) {

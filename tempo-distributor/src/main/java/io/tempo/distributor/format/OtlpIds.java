@@ -6,14 +6,14 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
 /** Trace and span ids as OTLP has them: 16 and 8 bytes, big-endian. */
-final class Ids {
+final class OtlpIds {
 
     static final int TRACE_BYTES = 16;
     static final int SPAN_BYTES = 8;
 
     private static final ByteString ZERO = span(0);
 
-    private Ids() {}
+    private OtlpIds() {}
 
     static ByteString trace(long high, long low) {
         return ByteString.copyFrom(

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  *
  * @param nanoTime as {@link System#nanoTime}
  */
-public record Time(Clock clock, LongSupplier nanoTime) {
+public record Clocks(Clock clock, LongSupplier nanoTime) {
 
     public Instant now() {
         return clock.instant();

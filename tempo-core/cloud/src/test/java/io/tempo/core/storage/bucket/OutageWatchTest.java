@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-class OutageTest {
+class OutageWatchTest {
     private static final long SECOND = 1_000_000_000;
 
     private final BucketException reason =
             new BucketException(BucketException.Kind.TRANSIENT, "timed out", null);
-    private final Outage outage = new Outage(0);
+    private final OutageWatch outage = new OutageWatch(0);
 
     @Test
     void oneFailingObjectIsNoOutage() {

@@ -8,7 +8,7 @@ import java.util.Optional;
  * outage begins when a request has used up its attempts while no other got an answer, and ends with
  * the next answer. Times are those of {@link System#nanoTime}. Thread-safe.
  */
-final class Outage {
+final class OutageWatch {
     /** Attempts that take longer to fail have run into a time-out. */
     private static final long SLOW_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -17,7 +17,7 @@ final class Outage {
     private volatile long answeredAt;
     private volatile Down down;
 
-    Outage(long now) {
+    OutageWatch(long now) {
         answeredAt = now;
     }
 

@@ -5,7 +5,7 @@ import io.tempo.app.terminal.CommandFailedException;
 import java.io.IOException;
 
 /** A source of the traces that match a query. */
-interface TraceSource {
+interface ExportSource {
 
     /**
      * Writes each matching trace to an output, once and complete.

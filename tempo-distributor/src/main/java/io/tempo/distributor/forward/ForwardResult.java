@@ -10,20 +10,20 @@ import java.util.stream.Stream;
  * @param rejectedSpans of the requests that were accepted, over all endpoints
  * @param problems the reasons for both
  */
-record Delivery(boolean failed, long rejectedSpans, List<String> problems) {
+record ForwardResult(boolean failed, long rejectedSpans, List<String> problems) {
 
-    static final Delivery COMPLETE = new Delivery(false, 0, List.of());
+    static final ForwardResult COMPLETE = new ForwardResult(false, 0, List.of());
 
-    static Delivery failure(String reason) {
-        return new Delivery(true, 0, List.of(reason));
+    static ForwardResult failure(String reason) {
+        return new ForwardResult(true, 0, List.of(reason));
     }
 
-    static Delivery rejection(long spans, String reason) {
-        return new Delivery(false, spans, List.of(reason));
+    static ForwardResult rejection(long spans, String reason) {
+        return new ForwardResult(false, spans, List.of(reason));
     }
 
-    Delivery and(Delivery other) {
-        return new Delivery(
+    ForwardResult and(ForwardResult other) {
+        return new ForwardResult(
                 failed || other.failed,
                 rejectedSpans + other.rejectedSpans,
                 Stream.concat(problems.stream(), other.problems.stream()).distinct().toList());
