@@ -66,7 +66,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private final LiveTenants tenants;
     private final DiskGuard disk;
     private final Capacity capacity;
-    private final Sharing sharing;
+    private final StoreMode mode;
     private final boolean timers;
     private final PeriodicTask sweeps;
     private final PeriodicTask syncs;
@@ -110,7 +110,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             Backend backend,
             Clock clock,
             MeterRegistry registry) {
-        this(settings, policy, backend, clock, registry, Seams.real(settings, true), new Sharing.Alone());
+        this(settings, policy, backend, clock, registry, Seams.real(settings, true), new StoreMode.Alone());
     }
 
     LiveStore(
@@ -120,8 +120,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             Clock clock,
             MeterRegistry registry,
             Seams seams,
-            Sharing sharing) {
-        this.sharing = sharing;
+            StoreMode mode) {
+        this.mode = mode;
         this.settings = settings;
         this.backend = backend;
         this.localObjects = seams.localObjects();
@@ -140,7 +140,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                 new LiveTenants(
                         context,
                         tenant ->
-                                sharing.logs(
+                                mode.logs(
                                         tenant,
                                         new OwnLog.Files(
                                                 seams.walFiles(),
@@ -325,7 +325,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         tenants.sweep(now);
         Instant oldest = oldestKept(now);
         for (LiveTenant tenant : tenants.all()) {
-            letGo(tenant, block -> sharing.releases(block, oldest, now), now);
+            letGo(tenant, block -> mode.releases(block, oldest, now), now);
             blocks.reclaim(tenant, now);
         }
         makeRoom();
@@ -379,7 +379,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                     block.retry.failures() > 0 || recovery.isInherited(id)
                             ? EarlierUpload.find(backend, tenant.id(), block.meta())
                             : EarlierUpload.NONE;
-            BlockStore.BeforePublishing commit = () -> sharing.commit(tenant.id(), block.meta());
+            BlockStore.BeforePublishing commit = () -> mode.commit(tenant.id(), block.meta());
             if (earlier == EarlierUpload.NONE) {
                 backend.store().copyFrom(blocks.folder(tenant.id(), id), tenant.id(), id, commit);
                 backend.list().add(tenant.id(), block.meta());
@@ -387,7 +387,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                 commit.run();
             }
             Instant now = context.clock().instant();
-            sharing.published(tenant.id(), id, now);
+            mode.published(tenant.id(), id, now);
             uploadFailure = null;
             if (earlier == EarlierUpload.SUPERSEDES) {
                 discardSuperseded(tenant, block, now);
@@ -509,10 +509,10 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         Optional<LiveTenant> live = tenants.find(tenant);
         if (live.isPresent()) {
             Instant now = context.clock().instant();
-            letGo(live.get(), block -> sharing.purges(block, until), now);
+            letGo(live.get(), block -> mode.purges(block, until), now);
             blocks.deleteUnused(live.get(), now, now);
             for (LocalBlock block : live.get().blocks().all()) {
-                if (sharing.purges(block, until)) {
+                if (mode.purges(block, until)) {
                     return Optional.of(blocks.folder(tenant, block.blockId()));
                 }
             }

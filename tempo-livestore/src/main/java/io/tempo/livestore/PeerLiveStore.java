@@ -155,12 +155,12 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 create(
                         inBucket ? settings.withWalPath(directory(id)) : settings,
                         inBucket
-                                ? new Sharing.LogInBucket(
+                                ? new StoreMode.LogInBucket(
                                         options.keptAfterCopy,
                                         flushed,
                                         () -> mixedVersions,
                                         log.get())
-                                : new Sharing.LocalLog(
+                                : new StoreMode.LocalLog(
                                         options.keptAfterCopy, flushed, () -> mixedVersions),
                         metrics);
         try {
@@ -174,7 +174,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         current = new Incarnation(id, store, flushed, log);
     }
 
-    private LiveStore create(LiveStoreSettings where, Sharing sharing, MeterRegistry registry) {
+    private LiveStore create(LiveStoreSettings where, StoreMode mode, MeterRegistry registry) {
         return new LiveStore(
                 where,
                 policy,
@@ -182,7 +182,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 clock,
                 registry,
                 LiveStore.Seams.real(where, options.timers),
-                sharing);
+                mode);
     }
 
     private Path directory(UUID incarnation) {
@@ -193,7 +193,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private void flushLocalLog() throws IOException {
         // A log that does not fit into memory takes several rounds.
         for (int round = 0; round < LEFTOVER_ROUNDS; round++) {
-            LiveStore local = create(settings, new Sharing.Alone(), new SimpleMeterRegistry());
+            LiveStore local = create(settings, new StoreMode.Alone(), new SimpleMeterRegistry());
             try {
                 local.start();
                 if (local.stop(Duration.ofMinutes(1))) {

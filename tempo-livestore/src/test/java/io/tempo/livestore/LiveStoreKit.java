@@ -113,7 +113,7 @@ public final class LiveStoreKit implements AutoCloseable {
                         clock,
                         registry,
                         new LiveStore.Seams(walFiles, this::localObjects, usableDiskBytes, false),
-                        new Sharing.Alone());
+                        new StoreMode.Alone());
         store.start();
         return this;
     }

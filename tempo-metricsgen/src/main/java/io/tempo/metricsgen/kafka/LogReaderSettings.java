@@ -4,8 +4,8 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.MetricsGeneratorConfig;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
-
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
+
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 

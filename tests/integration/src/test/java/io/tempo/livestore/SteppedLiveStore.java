@@ -52,7 +52,7 @@ public final class SteppedLiveStore implements AutoCloseable {
                         clock,
                         new SimpleMeterRegistry(),
                         LiveStore.Seams.real(settings, false),
-                        new Sharing.Alone());
+                        new StoreMode.Alone());
         store.start();
         assertThat(store.awaitIdle(LiveStoreKit.LONG)).isTrue();
     }

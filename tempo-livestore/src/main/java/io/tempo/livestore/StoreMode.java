@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 
 /** Whether other instances query a live store, and where its log is. */
-sealed interface Sharing {
+sealed interface StoreMode {
 
     /** Whether a redaction deletes a local block; its spans were all stored at {@code storedAt}. */
     boolean purges(LocalBlock block, Instant storedAt);
@@ -36,7 +36,7 @@ sealed interface Sharing {
     default void published(TenantId tenant, UUID block, Instant now) {}
 
     /** A single process. */
-    record Alone() implements Sharing {
+    record Alone() implements StoreMode {
         @Override
         public boolean purges(LocalBlock block, Instant storedAt) {
             return !block.completedAt.isAfter(storedAt);
@@ -49,7 +49,7 @@ sealed interface Sharing {
     }
 
     /** An instance among peers. */
-    sealed interface AmongPeers extends Sharing {
+    sealed interface AmongPeers extends StoreMode {
         /** Allows for clocks that differ. */
         Duration NAMED = RecentPartitions.KEPT_AT_MOST.minusHours(1);
 
