@@ -199,17 +199,17 @@ public final class BlockBuilder implements AutoCloseable {
             consumer.close();
             throw e;
         }
-        return new BuilderSession(
-                settings,
+        SpanLogReader reader =
                 new SpanLogReader(
                         settings.kafka(),
                         clients,
                         consumer,
                         admin,
                         metrics.unreadableRecords,
-                        clock),
-                admin,
-                producer,
+                        clock);
+        return new BuilderSession(
+                settings,
+                new BuilderSession.Clients(reader, admin, producer),
                 writer,
                 policies,
                 clock,

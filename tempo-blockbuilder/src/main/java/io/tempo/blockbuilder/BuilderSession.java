@@ -72,15 +72,17 @@ final class BuilderSession implements AutoCloseable {
     private final SectionSize size;
     private final OwnedPartitions partitions;
 
+    /** The clients of Kafka that a session uses. It closes the reader and the producer. */
+    record Clients(
+            SpanLogReader reader, SpanLogAdmin admin, Producer<byte[], byte[]> producer) {}
+
     /**
      * @param stopping whether to end after the running section
      * @param status is told when something has changed
      */
     BuilderSession(
             BlockBuilderSettings settings,
-            SpanLogReader reader,
-            SpanLogAdmin admin,
-            Producer<byte[], byte[]> producer,
+            Clients clients,
             SectionWriter writer,
             Function<TenantId, BlockPolicy> policies,
             Clock clock,
@@ -89,9 +91,9 @@ final class BuilderSession implements AutoCloseable {
             BooleanSupplier stopping,
             Consumer<List<BlockBuilderStatus.Partition>> status) {
         this.settings = settings;
-        this.reader = reader;
-        this.admin = admin;
-        this.producer = producer;
+        this.reader = clients.reader();
+        this.admin = clients.admin();
+        this.producer = clients.producer();
         this.writer = writer;
         this.policies = policies;
         this.clock = clock;

@@ -54,96 +54,14 @@ final class McpTools {
     /** All tools. */
     List<Tool<Caller>> all() {
         List<Tool<Caller>> tools = new ArrayList<>();
-        tools.add(
-                new Tool<>(
-                        "traceql-search",
-                        "Finds traces with a TraceQL query. Gives the newest that match, each with"
-                                + " some of the spans that matched, and if it failed with its cause."
-                                + " A trace with errors has an outcome: failed, refused, cancelled,"
-                                + " handled, undecided, or background if it is no request.",
-                        McpRange.arguments(
-                                Tool.Argument.required(
-                                        QUERY,
-                                        "TraceQL, such as { status = error }; or plain words, an"
-                                                + " order's number or a log line with a trace id"), McpForm.FULL.argument()),
-                        this::search));
+        tools.add(searchTool());
         tools.addAll(metrics.tools());
         tools.add(new McpTrace(traces).tool());
         tools.addAll(new McpDiagnosis(diagnosis, new McpStackTraces(traces), clock).tools());
         tools.add(map.tool());
-        tools.add(
-                new Tool<>(
-                        "trace-diff",
-                        "Says how two traces differ: spans that were added or removed, fields and"
-                                + " attributes that changed.",
-                        List.of(
-                                Tool.Argument.required("base_trace_id", "the trace to start from"),
-                                Tool.Argument.required(
-                                        "compare_trace_id", "the trace to compare with it"),
-                                sideTime("base_start"),
-                                sideTime("base_end"),
-                                sideTime("compare_start"),
-                                sideTime("compare_end"),
-                                new Tool.Argument(
-                                        "format",
-                                        "the kind of result; a summary with the details if left out",
-                                        false,
-                                        Arrays.stream(TraceComparison.Format.values())
-                                                .map(TraceComparison.Format::word)
-                                                .toList())),
-                        this::diff));
-        tools.add(
-                new Tool<>(
-                        "get-attribute-names",
-                        "Lists which attributes spans have, by scope. Use it before you write a"
-                                + " query.",
-                        List.of(
-                                new Tool.Argument(
-                                        "scope",
-                                        "lists the attributes of this scope only",
-                                        false,
-                                        List.of(
-                                                "resource",
-                                                "span",
-                                                "event",
-                                                "link",
-                                                "instrumentation",
-                                                "intrinsic"))),
-                        (arguments, caller) ->
-                                json(
-                                        "attribute-names",
-                                        tags.namesV2(
-                                                parameters(arguments, "scope", "scope"),
-                                                caller,
-                                                PartialAnswers.unwanted()),
-                                        "Ask for one scope.")));
-        tools.add(
-                new Tool<>(
-                        "get-attribute-values",
-                        "Lists the values of an attribute, by type. Use it before you write a"
-                                + " query.",
-                        List.of(
-                                Tool.Argument.required(
-                                        "name",
-                                        "the attribute with its scope, such as"
-                                                + " resource.service.name, or an intrinsic such as"
-                                                + " name"),
-                                Tool.Argument.optional(
-                                        "filter-query",
-                                        "only values of spans that this TraceQL filter keeps")),
-                        (arguments, caller) ->
-                                Tool.Content.json(
-                                        "attribute-values",
-                                        LlmFormat.tagValues(
-                                                        tags.valuesV2(inAnyScope(arguments.get("name")),
-                                                                        parameters(
-                                                                                arguments,
-                                                                                "filter-query",
-                                                                                "q"),
-                                                                        caller,
-                                                                        PartialAnswers.unwanted())
-                                                                .message()),
-                                        "Narrow the values with filter-query.")));
+        tools.add(diffTool());
+        tools.add(attributeNamesTool());
+        tools.add(attributeValuesTool());
         tools.add(
                 documents(
                         "docs-traceql",
@@ -165,7 +83,99 @@ final class McpTools {
         return tools;
     }
 
-    
+    private Tool<Caller> searchTool() {
+        return new Tool<>(
+                "traceql-search",
+                "Finds traces with a TraceQL query. Gives the newest that match, each with"
+                        + " some of the spans that matched, and if it failed with its cause."
+                        + " A trace with errors has an outcome: failed, refused, cancelled,"
+                        + " handled, undecided, or background if it is no request.",
+                McpRange.arguments(
+                        Tool.Argument.required(
+                                QUERY,
+                                "TraceQL, such as { status = error }; or plain words, an"
+                                        + " order's number or a log line with a trace id"), McpForm.FULL.argument()),
+                this::search);
+    }
+
+    private Tool<Caller> diffTool() {
+        return new Tool<>(
+                "trace-diff",
+                "Says how two traces differ: spans that were added or removed, fields and"
+                        + " attributes that changed.",
+                List.of(
+                        Tool.Argument.required("base_trace_id", "the trace to start from"),
+                        Tool.Argument.required(
+                                "compare_trace_id", "the trace to compare with it"),
+                        sideTime("base_start"),
+                        sideTime("base_end"),
+                        sideTime("compare_start"),
+                        sideTime("compare_end"),
+                        new Tool.Argument(
+                                "format",
+                                "the kind of result; a summary with the details if left out",
+                                false,
+                                Arrays.stream(TraceComparison.Format.values())
+                                        .map(TraceComparison.Format::word)
+                                        .toList())),
+                this::diff);
+    }
+
+    private Tool<Caller> attributeNamesTool() {
+        return new Tool<>(
+                "get-attribute-names",
+                "Lists which attributes spans have, by scope. Use it before you write a"
+                        + " query.",
+                List.of(
+                        new Tool.Argument(
+                                "scope",
+                                "lists the attributes of this scope only",
+                                false,
+                                List.of(
+                                        "resource",
+                                        "span",
+                                        "event",
+                                        "link",
+                                        "instrumentation",
+                                        "intrinsic"))),
+                (arguments, caller) ->
+                        json(
+                                "attribute-names",
+                                tags.namesV2(
+                                        parameters(arguments, "scope", "scope"),
+                                        caller,
+                                        PartialAnswers.unwanted()),
+                                "Ask for one scope."));
+    }
+
+    private Tool<Caller> attributeValuesTool() {
+        return new Tool<>(
+                "get-attribute-values",
+                "Lists the values of an attribute, by type. Use it before you write a"
+                        + " query.",
+                List.of(
+                        Tool.Argument.required(
+                                "name",
+                                "the attribute with its scope, such as"
+                                        + " resource.service.name, or an intrinsic such as"
+                                        + " name"),
+                        Tool.Argument.optional(
+                                "filter-query",
+                                "only values of spans that this TraceQL filter keeps")),
+                (arguments, caller) ->
+                        Tool.Content.json(
+                                "attribute-values",
+                                LlmFormat.tagValues(
+                                                tags.valuesV2(inAnyScope(arguments.get("name")),
+                                                                parameters(
+                                                                        arguments,
+                                                                        "filter-query",
+                                                                        "q"),
+                                                                caller,
+                                                                PartialAnswers.unwanted())
+                                                        .message()),
+                                "Narrow the values with filter-query."));
+    }
 
     private static Tool.Content json(String type, Reply<? extends Message> reply, String advice) {
         return Tool.Content.json(type, JsonTrees.of(reply.message()), advice);
