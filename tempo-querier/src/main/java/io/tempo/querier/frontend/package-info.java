@@ -1,5 +1,18 @@
 /**
  * The query-frontend: plans a query as jobs, queues them for queriers, and merges their results. It
  * does not depend on {@code querier.api}, which holds HTTP and the response formats.
+ *
+ * <p>The main groups of classes, each with the one to read first:
+ *
+ * <ul>
+ *   <li>A query: {@code QueryFrontend}, with {@code QuerySession} and {@code Sources}.
+ *   <li>Planning and running jobs: {@code QueryRun}, with {@code JobPlanner}, {@code JobQueue} and
+ *       {@code ResultCache}.
+ *   <li>Merging results: {@code Merger}, with {@code SearchMerger}, {@code SeriesMerger} and
+ *       {@code TagMerger}.
+ *   <li>Traces in several places: {@code SplitTraces}, with {@code SplitPlanner} and
+ *       {@code JoinPlanner}; by id, {@code TraceLookup}.
+ *   <li>Queries of the diagnosis and the map: {@code PageQueries}.
+ * </ul>
  */
 package io.tempo.querier.frontend;

@@ -33,7 +33,7 @@ public final class StoredSections {
     /**
      * The blocks of one block list.
      *
-     * @param all names all that a live-store may hold
+     * @param all lists every stored block whose spans a live-store may still hold
      * @param held a concurrent map, empty at first, that all queries on this list share
      */
     public StoredSections(

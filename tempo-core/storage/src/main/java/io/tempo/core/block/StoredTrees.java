@@ -94,7 +94,10 @@ final class StoredTrees {
         return new StringColumn(ids, dictionary.strings());
     }
 
-    /** Whether a trace's root may have a text that its stored column lacks. */
+    /**
+     * Whether {@link #rootTexts} may differ from a stored column of root names or root services.
+     * The column is empty for a trace whose root was not recognised when the block was written.
+     */
     boolean mayHaveOtherRootTexts(int leaf) throws IOException {
         return rows.mayContain(leaf, EMPTY) && mayHaveUnnumberedSpans();
     }

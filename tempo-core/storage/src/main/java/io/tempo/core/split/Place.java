@@ -31,7 +31,7 @@ public interface Place extends PartSource {
         return new Fingerprints(ids(run));
     }
 
-    /** Those of some traces of which it has a part. */
+    /** The wanted traces of which this place has a part. */
     default TraceIds among(TraceIds wanted) throws IOException {
         List<TraceIds> found = new ArrayList<>();
         for (int run = 0; run < runs(); run++) {

@@ -8,5 +8,18 @@
  * {@code topk}. Semantics are those of TraceQL's specification, section 7.
  *
  * <p>Nothing here knows where a table comes from, or what becomes of the answer.
+ *
+ * <p>The main groups of classes, each with the one to read first:
+ *
+ * <ul>
+ *   <li>A pass over a table: {@code GroupedRun}, with {@code SpanFeed}, {@code GroupIds} and
+ *       {@code Sampling}.
+ *   <li>What functions add up: {@code Accumulator}, with {@code Counts}, {@code Sums},
+ *       {@code Extremes}, {@code Buckets} and {@code Sketches}.
+ *   <li>Comparing two sets of spans: {@code ComparedRun}, with {@code FlatComparison} and
+ *       {@code ComparedSeries}.
+ *   <li>Making the answer: {@code GroupedFinish}, with {@code SeriesMath}, {@code PostStages} and
+ *       {@code ExemplarSet}.
+ * </ul>
  */
 package io.tempo.core.traceql.metrics;
