@@ -43,7 +43,8 @@ class TraceRouterTest {
     private static final int TRACES = 60;
     private static final int SPANS_PER_TRACE = 3;
     private static final int SPANS = TRACES * SPANS_PER_TRACE;
-    private static final IngestBackpressureException FULL =
+
+    private final IngestBackpressureException full =
             new IngestBackpressureException("full", Duration.ofSeconds(1));
 
     private final MeterRegistry metrics = new SimpleMeterRegistry();
@@ -92,20 +93,20 @@ class TraceRouterTest {
         assertThat(push()).isEqualTo(PushResult.ALL_STORED);
         assertEachTraceIsWholeOnOneOf("self", "a", "b");
         assertThat(metrics.get("tempo_peers_forwarded_spans_total").counter().count())
-                .isEqualTo(SPANS - spansOn("self"));
+                .isEqualTo((double) (SPANS - spansOn("self")));
     }
 
     @Test
     void othersTakeTheTracesOfAnOwnerThatRefuses() throws Exception {
-        failures.put("a", new PushOutcome.Refused(FULL));
+        failures.put("a", new PushOutcome.Refused(full));
         push();
         assertEachTraceIsWholeOnOneOf("self", "b");
     }
 
     @Test
     void aRequestThatAllRefuseIsCertainlyNotStored() {
-        failures.put("a", new PushOutcome.Refused(FULL));
-        failures.put("b", new PushOutcome.Refused(FULL));
+        failures.put("a", new PushOutcome.Refused(full));
+        failures.put("b", new PushOutcome.Refused(full));
         peer.stopAccepting();
         assertThatExceptionOfType(IngestBackpressureException.class)
                 .isThrownBy(this::push)
@@ -115,21 +116,21 @@ class TraceRouterTest {
 
     @Test
     void thisInstanceStandsInForAStalledOwner() throws Exception {
-        failures.put("a", new PushOutcome.Stalled(FULL));
+        failures.put("a", new PushOutcome.Stalled(full));
         push();
         assertEachTraceIsWholeOnOneOf("self", "b");
     }
 
     @Test
     void nobodyStandsInWhileTheLogFailsHereToo() {
-        failures.put("a", new PushOutcome.Stalled(FULL));
+        failures.put("a", new PushOutcome.Stalled(full));
         log.works = false;
         assertThatTheClientMustRetry();
     }
 
     @Test
     void spansThatMayBeStoredGoToNobodyElse() {
-        failures.put("a", new PushOutcome.Unknown(FULL));
+        failures.put("a", new PushOutcome.Unknown(full));
         assertThatTheClientMustRetry();
     }
 
