@@ -405,7 +405,7 @@
                   <executiondata><file file="target/jacoco.exec"/></executiondata>
                   <structure name="tempo">
                     <classfiles>
-                      <fileset dir="." includes="tempo-*/target/classes/io/tempo/**/*.class tempo-core/*/target/classes/io/tempo/**/*.class" excludes="**/proto/**"/>
+                      <fileset dir="." includes="tempo-*/target/classes/io/tempo/**/*.class tempo-core/*/target/classes/io/tempo/**/*.class" excludes="**/proto/** **/core/tempopb/** **/core/peerspb/** **/core/jobs/** **/core/outline/**"/>
                     </classfiles>
                     <sourcefiles encoding="UTF-8"><dirset dir="." includes="tempo-*/src/main/java tempo-core/*/src/main/java"/></sourcefiles>
                   </structure>
