@@ -9,6 +9,7 @@ import io.tempo.core.testing.WorkedFixture;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -105,6 +106,25 @@ class WorkedFixtureMetricsTest {
         assertThat(render(Metrics.answer(plan, List.of(table))))
                 .as(query)
                 .isEqualTo(expected == null ? "" : expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "count_over_time() by (name)",
+                "histogram_over_time(duration)",
+                "quantile_over_time(duration, 0, .5, 1)",
+            })
+    void takingBackSpansLeavesTheAnswerOfTheOthers(String function) {
+        MetricsPlan plan = Metrics.range("{ } | " + function, AXIS);
+        MetricsPlan leaves = Metrics.range("{ name = \"leaf\" } | " + function, AXIS);
+        MetricsPlan others = Metrics.range("{ name != \"leaf\" } | " + function, AXIS);
+        PartialSeries series = plan.empty();
+        series.add(Metrics.evaluate(plan, table));
+        series.subtract(Metrics.evaluate(leaves, table));
+        assertThat(render(plan.finish(series)))
+                .isEqualTo(render(Metrics.answer(others, List.of(table))))
+                .isNotEqualTo(render(Metrics.answer(plan, List.of(table))));
     }
 
     private static String render(List<Series> series) {
