@@ -1,14 +1,8 @@
 package io.tempo.core.traceql.engine;
 
-import io.tempo.core.traceql.AggregateFunction;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.ScalarExpression;
 import io.tempo.core.traceql.Static;
-
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
 
 /**
  * A side of a scalar filter, bound to a table: a number computed from a spanset. For one thread.
@@ -19,31 +13,17 @@ abstract class ScalarNode {
     static final class Frame {
         final SpanSet input;
         SpanSet result;
-        private final Set<Integer> pipelineSpans = new LinkedHashSet<>();
 
         Frame(SpanSet input) {
             this.input = input;
             this.result = input;
         }
-
-        /** The spans that the pipelines inside of the filter gave, without repetition. */
-        SpanSet pipelineSpans() {
-            int[] spans = new int[pipelineSpans.size()];
-            int n = 0;
-            for (int span : pipelineSpans) {
-                spans[n++] = span;
-            }
-            return SpanSet.of(spans, n, result.attributes());
-        }
     }
-
-    /** As {@link StageNode#prepare}, without a result. */
-    void prepare(Bits input) {}
 
     /** The scalar of {@code frame.input}; nil if there is none. */
     abstract void evaluate(Frame frame, Cell out);
 
-    static ScalarNode bind(TableContext context, ScalarExpression expression, boolean sameChild) {
+    static ScalarNode bind(TableContext context, ScalarExpression expression) {
         return switch (expression) {
             case ScalarExpression.ScalarLiteral literal -> new Constant(literal.value());
             case ScalarExpression.Aggregate aggregate ->
@@ -51,14 +31,10 @@ abstract class ScalarNode {
             case ScalarExpression.ScalarOperation operation ->
                     new Operation(
                             operation.operator(),
-                            bind(context, operation.left(), sameChild),
-                            bind(context, operation.right(), sameChild));
-            case ScalarExpression.PipelineAggregate pipeline ->
-                    new OfPipeline(
-                            new StageNode.Sequence(context, pipeline.pipeline(), sameChild),
-                            pipeline.aggregate().function(),
-                            pipeline.aggregate().text(),
-                            new Aggregator(context, pipeline.aggregate()));
+                            bind(context, operation.left()),
+                            bind(context, operation.right()));
+            case ScalarExpression.PipelineAggregate _ ->
+                    throw new IllegalArgumentException("validation refuses " + expression.text());
         };
     }
 
@@ -106,54 +82,10 @@ abstract class ScalarNode {
         }
 
         @Override
-        void prepare(Bits input) {
-            left.prepare(input);
-            right.prepare(input);
-        }
-
-        @Override
         void evaluate(Frame frame, Cell out) {
             left.evaluate(frame, out);
             right.evaluate(frame, rightValue);
             Operators.calculate(operator, out, rightValue, out);
-        }
-    }
-
-    /** {@code ({.a} | count())}: over all spans that the pipeline gives for the spanset. */
-    private static final class OfPipeline extends ScalarNode {
-        private final StageNode pipeline;
-        private final AggregateFunction function;
-        private final String key;
-        private final Aggregator aggregator;
-
-        OfPipeline(
-                StageNode pipeline, AggregateFunction function, String key, Aggregator aggregator) {
-            this.pipeline = pipeline;
-            this.function = function;
-            this.key = key;
-            this.aggregator = aggregator;
-        }
-
-        @Override
-        void prepare(Bits input) {
-            pipeline.prepare(input);
-        }
-
-        @Override
-        void evaluate(Frame frame, Cell out) {
-            List<SpanSet> sets = pipeline.apply(new ArrayList<>(List.of(frame.input)));
-            SpanSet spans = StageNode.concatenate(sets);
-            for (int i = 0; i < spans.size(); i++) {
-                frame.pipelineSpans.add(spans.span(i));
-            }
-            if (spans.size() == 0 && function != AggregateFunction.COUNT) {
-                out.setNil();
-                return;
-            }
-            aggregator.aggregate(spans, out);
-            if (out.type != Type.NIL) {
-                frame.result = frame.result.with(new SpanSet.Attribute(key, Value.of(out)));
-            }
         }
     }
 }

@@ -2,7 +2,6 @@ package io.tempo.core.traceql.engine;
 
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Pipeline;
-import io.tempo.core.traceql.ScalarExpression;
 import io.tempo.core.traceql.SpansetExpression;
 import io.tempo.core.traceql.Stage;
 
@@ -46,7 +45,7 @@ abstract class StageNode {
     static StageNode bind(TableContext context, Stage stage, boolean sameChild) {
         return switch (stage) {
             case SpansetExpression spanset -> SpansetNode.bind(context, spanset, sameChild);
-            case Stage.ScalarFilter filter -> new ScalarFilterNode(context, filter, sameChild);
+            case Stage.ScalarFilter filter -> new ScalarFilterNode(context, filter);
             case Stage.GroupBy by -> new GroupByNode(context, by);
             case Stage.Coalesce coalesce -> new Coalesce();
             case Stage.Select select -> new Nothing();
@@ -158,32 +157,18 @@ abstract class StageNode {
         private final ScalarNode left;
         private final ScalarNode right;
         private final Operator operator;
-        private final boolean ofPipelines;
         private final Cell leftValue = new Cell();
         private final Cell rightValue = new Cell();
         private final Cell scratch = new Cell();
 
-        ScalarFilterNode(TableContext context, Stage.ScalarFilter filter, boolean sameChild) {
+        ScalarFilterNode(TableContext context, Stage.ScalarFilter filter) {
             operator = filter.operator();
-            left = ScalarNode.bind(context, filter.left(), sameChild);
-            right = ScalarNode.bind(context, filter.right(), sameChild);
-            ofPipelines = ofPipelines(filter.left()) || ofPipelines(filter.right());
-        }
-
-        private static boolean ofPipelines(ScalarExpression expression) {
-            return switch (expression) {
-                case ScalarExpression.PipelineAggregate pipeline -> true;
-                case ScalarExpression.ScalarOperation operation ->
-                        ofPipelines(operation.left()) || ofPipelines(operation.right());
-                case ScalarExpression.Aggregate aggregate -> false;
-                case ScalarExpression.ScalarLiteral literal -> false;
-            };
+            left = ScalarNode.bind(context, filter.left());
+            right = ScalarNode.bind(context, filter.right());
         }
 
         @Override
         Bits prepare(Bits input) {
-            left.prepare(input);
-            right.prepare(input);
             return input;
         }
 
@@ -194,11 +179,8 @@ abstract class StageNode {
                 ScalarNode.Frame frame = new ScalarNode.Frame(set);
                 left.evaluate(frame, leftValue);
                 right.evaluate(frame, rightValue);
-                if (Operators.test(operator, leftValue, rightValue, scratch)) {
-                    SpanSet kept = ofPipelines ? frame.pipelineSpans() : frame.result;
-                    if (kept.size() > 0) {
-                        result.add(kept);
-                    }
+                if (Operators.test(operator, leftValue, rightValue, scratch) && set.size() > 0) {
+                    result.add(frame.result);
                 }
             }
             return result;
