@@ -1,4 +1,4 @@
-package io.tempo.core.ingest.kafka;
+package io.tempo.core.ingest.kafka.client;
 
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.schema.Secret;
@@ -128,7 +128,7 @@ public final class KafkaClientSettings {
     }
 
     /**
-     * Settings of the consumer of a {@link SpanLogReader}, to be added to.
+     * Settings of the consumer of a {@code SpanLogReader}, to be added to.
      *
      * @throws IllegalArgumentException as {@link #of}
      */
@@ -161,7 +161,8 @@ public final class KafkaClientSettings {
      * The settings of a login; empty if there are no credentials.
      *
      * @param prefix of the three keys, for errors: {@code ingest.kafka.sasl_}
-     * @throws IllegalArgumentException if the mechanism is not supported, or a credential is missing
+     * @throws IllegalArgumentException if the mechanism is not supported, or a credential is
+     *     missing
      */
     public static Map<String, Object> sasl(
             String prefix, String mechanism, String username, Secret password) {
@@ -214,7 +215,7 @@ public final class KafkaClientSettings {
     }
 
     /** A duration in milliseconds, as Kafka takes it. */
-    static long atLeast(Duration duration, long millis) {
+    public static long atLeast(Duration duration, long millis) {
         return Math.clamp(duration.toMillis(), millis, Integer.MAX_VALUE / 4);
     }
 }
