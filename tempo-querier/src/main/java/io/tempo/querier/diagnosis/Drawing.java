@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.census.CensusTaker;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.StratumMember;
 import io.tempo.core.model.TraceId;
@@ -44,11 +45,13 @@ final class Drawing {
     private final Population population;
     private final Sample.Request request;
     private final Fragments fragments;
+    private final double uniformShare;
     private final Map<TraceId, TraceMatch> found = new HashMap<>();
 
     Drawing(Population population, Sample.Request request) {
         this.population = population;
         this.request = request;
+        this.uniformShare = population.uniformShare();
         this.fragments = new Fragments(population.source().now());
     }
 
@@ -192,9 +195,17 @@ final class Drawing {
                             .collect(
                                     Collectors.partitioningBy(
                                             member -> lookups.containsKey(member.trace())));
+            boolean isUnknown =
+                    isChecked.get(true).isEmpty()
+                            && !isChecked.get(false).stream()
+                                    .map(StratumMember::trace)
+                                    .allMatch(found::containsKey);
+            if (isUnknown) {
+                population.lacksLookups();
+            }
             boolean areAsTheyLook =
                     isChecked.get(true).isEmpty()
-                            ? doubtful.get(one).size() == one.members().size()
+                            ? isUnknown || doubtful.get(one).size() == one.members().size()
                             : isChecked.get(true).stream()
                                     .anyMatch(member -> isDoubtful(one, member));
             completed.add(
@@ -208,7 +219,15 @@ final class Drawing {
     /** No lookup finds the spans of a recent trace that have not arrived. */
     private boolean isDoubtful(Sample.Drawn stratum, StratumMember member) {
         TraceMatch trace = found.get(member.trace());
-        if (trace == null || fragments.isRecent(trace)) {
+        if (trace == null) {
+            // The query may match a part that has no copy, as when the error arrived late.
+            return !population.isCounted()
+                    && stratum.stratum().kind() == Stratum.Kind.ERROR
+                    && member.lot() > uniformShare
+                    && (stratum.tally().count() <= SMALL_STRATUM
+                            || CensusTaker.lacksParent(stratum.stratum()));
+        }
+        if (fragments.isRecent(trace)) {
             return false;
         }
         TraceDetails details = trace.details();

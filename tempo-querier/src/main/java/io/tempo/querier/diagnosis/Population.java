@@ -12,7 +12,6 @@ import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.Services;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.querier.frontend.PageQueries;
 import io.tempo.querier.job.TraceSubset.Copies;
 
 import java.util.ArrayList;
@@ -93,8 +92,8 @@ public final class Population {
      * How many traces of the selection each one stands for, in the strata of errors and in the
      * others.
      */
-    private record Weights(double others, double errors) {
-        static final Weights NONE = new Weights(1, 1);
+    private record Weights(double others, double errors, boolean hasAll) {
+        static final Weights NONE = new Weights(1, 1, true);
     }
 
     private final TraceSource source;
@@ -107,6 +106,7 @@ public final class Population {
     private final Population stored;
     private Population everything;
     private Sample matches;
+    private boolean lacksLookups;
 
     private Population(
             TraceSource source,
@@ -156,18 +156,8 @@ public final class Population {
         if (!source.isLarge(selection) || selection.relatesSpans()) {
             return scanned();
         }
-        PageQueries.Positions positions = source.find(selection, COUNTED_TRACES);
-        List<StratumMember> found =
-                positions.traces().stream()
-                        .map(
-                                one ->
-                                        new StratumMember(
-                                                one.traceId(),
-                                                0,
-                                                Figures.unixMillis(one.startNanos()) / 1000))
-                        .toList();
-        double each = 1 / positions.share();
-        if (found.size() <= EXAMINED_TRACES && each == 1) {
+        List<StratumMember> found = source.find(selection, COUNTED_TRACES);
+        if (found.size() <= EXAMINED_TRACES) {
             return new Population(
                     source,
                     selection,
@@ -176,11 +166,8 @@ public final class Population {
                     Weights.NONE,
                     stored);
         }
-        if (found.isEmpty()) {
-            // Its blocks have very many matches at other times.
-            return scanned();
-        }
-        List<StratumMember> examined = found.stream().limit(EXAMINED_TRACES).toList();
+        double each = found.size() < COUNTED_TRACES ? 1 : 1 / found.getLast().lot();
+        List<StratumMember> examined = found.subList(0, EXAMINED_TRACES);
         // Failed traces are examined apart, or a few of them would be missed.
         List<StratumMember> failed = source.withErrors(found, selection);
         Census both = new Census(census.plan());
@@ -189,14 +176,20 @@ public final class Population {
                 censusOf(
                         kind -> kind == Kind.ERROR,
                         failed.stream().limit(TESTED_MEMBERS).toList()));
+        double others = (double) found.size() / EXAMINED_TRACES;
+        double errors = Math.max(1, (double) failed.size() / TESTED_MEMBERS);
+        long healthy =
+                examined.stream().filter(Predicate.not(Set.copyOf(failed)::contains)).count();
+        if (errors < others && healthy > 0) {
+            // Failed traces have their own weight then, and the others stand for exactly the rest.
+            others = Math.max(errors, (double) (found.size() - failed.size()) / (double) healthy);
+        }
         return new Population(
                 source,
                 selection,
                 both,
                 Basis.FOUND,
-                new Weights(
-                        each * found.size() / examined.size(),
-                        each * Math.max(1, (double) failed.size() / TESTED_MEMBERS)),
+                new Weights(each * others, each * errors, false),
                 stored);
     }
 
@@ -286,7 +279,7 @@ public final class Population {
      * their number.
      */
     public boolean isCounted() {
-        return isScanned() ? weights.others == 1 : selection.isEverything();
+        return isScanned() ? weights.hasAll : selection.isEverything();
     }
 
     /**
@@ -316,7 +309,8 @@ public final class Population {
         return stratum ->
                 switch (stratum.kind()) {
                     case TRACE -> hasEntries ? traces / 4 : traces;
-                    case ERROR -> errors;
+                    case ERROR ->
+                            errors > 0 && isRare() ? TESTED_MEMBERS + EXAMINED_TRACES : errors;
                     case ENTRY ->
                             !hasEntries
                                     ? entries
@@ -421,7 +415,7 @@ public final class Population {
                     "There are thousands of different errors, so rare ones may be missing. Choose a"
                             + " shorter time to see all.");
         }
-        if (weights.errors > 1) {
+        if (weights.errors > 1 || lacksLookups) {
             warnings.add(
                     "Only a sample of the failed traces of this query was examined, so rare errors"
                             + " may be missing. Choose a shorter time to see all.");
@@ -433,6 +427,11 @@ public final class Population {
                             + " state.");
         }
         return warnings;
+    }
+
+    /** Notes that the query may select a rare error by a part of its trace that was not read. */
+    void lacksLookups() {
+        lacksLookups = true;
     }
 
     /** Where the members are read: a scan has chosen them without regard to the stored copies. */

@@ -71,9 +71,17 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     }
 
     /** Up to so many traces of a selection that relates no spans, by ascending lot. */
-    PageQueries.Positions find(Selection selection, int limit) throws InterruptedException {
-        return queries.positions(
-                task(new Search(selection.withHints("order=\"random\""), limit, 1)));
+    List<StratumMember> find(Selection selection, int limit) throws InterruptedException {
+        return queries
+                .positions(task(new Search(selection.withHints("order=\"random\""), limit, 1)))
+                .stream()
+                .map(
+                        one ->
+                                new StratumMember(
+                                        one.traceId(),
+                                        0,
+                                        Figures.unixMillis(one.startNanos()) / 1000))
+                .toList();
     }
 
     /** Those of some traces that have a span with an error, in the same order. */
@@ -91,7 +99,6 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
                                                 traces.stream()
                                                         .map(StratumMember::trace)
                                                         .collect(Collectors.toSet())))
-                        .traces()
                         .stream()
                         .map(TracePosition::traceId)
                         .collect(Collectors.toSet());

@@ -10,7 +10,6 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.Place;
 import io.tempo.querier.job.CensusTask;
@@ -32,7 +31,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.DoubleAccumulator;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -152,27 +151,34 @@ public final class PageQueries {
     }
 
     /**
-     * The traces of a search by ascending lot.
-     *
-     * @param share it has all whose lot is at most this; 1 if it has all
-     */
-    public record Positions(List<TracePosition> traces, double share) {}
-
-    /**
      * The first traces of which a part matches, without reading what a list would show of them.
      *
-     * @param search in random order; needs no whole traces
+     * @param search needs no whole traces
      */
-    public Positions positions(SearchTask search) throws InterruptedException {
+    public List<TracePosition> positions(SearchTask search) throws InterruptedException {
         SearchTask task = search.withPositionsFrom(1);
         int limit = task.limits().traces();
         SearchRequest window =
                 new SearchRequest(task.startNanos(), task.endNanos(), 0, () -> false);
         TopTraces top = new TopTraces(task.order(), limit, () -> 0, Long.MAX_VALUE);
-        DoubleAccumulator share = new DoubleAccumulator(Math::min, 1);
         SearchTask ofAnyTime = task.atAnyTime();
+        List<PlannedJob> overflown = new ArrayList<>();
+        BiConsumer<PlannedJob, JobResult> merge =
+                (job, result) -> {
+                    List<TraceMatch> found = task.answerOf(result).traces();
+                    if (job.job().task().equals(ofAnyTime) && found.size() >= limit) {
+                        overflown.add(job.with(task));
+                        return;
+                    }
+                    found.stream()
+                            .filter(
+                                    match ->
+                                            window.overlaps(
+                                                    match.startNanos(), match.durationNanos()))
+                            .forEach(match -> top.add(TraceMatch.at(TracePosition.of(match))));
+                };
+        // The result for a whole block serves both sides of a comparison, and later pages.
         session.runInOrder(
-                // The result for a whole block serves both sides of a comparison, and later pages.
                 session
                         .newestFirst(
                                 task,
@@ -185,27 +191,9 @@ public final class PageQueries {
                                                 ? job.with(ofAnyTime)
                                                 : job)
                         .toList(),
-                (_, result) -> {
-                    List<TraceMatch> found = task.answerOf(result).traces();
-                    share.accumulate(shareOf(found, limit));
-                    found.stream()
-                            .filter(
-                                    match ->
-                                            window.overlaps(
-                                                    match.startNanos(), match.durationNanos()))
-                            .forEach(match -> top.add(TraceMatch.at(TracePosition.of(match))));
-                });
-        share.accumulate(shareOf(top.results(), limit));
-        return new Positions(
-                top.results().stream()
-                        .map(TracePosition::of)
-                        .filter(one -> TraceOrder.shareUpTo(one.traceId()) <= share.get())
-                        .toList(),
-                share.get());
-    }
-
-    private static double shareOf(List<TraceMatch> found, int limit) {
-        return found.size() < limit ? 1 : TraceOrder.shareUpTo(found.getLast().traceId());
+                merge);
+        session.runInOrder(List.copyOf(overflown), merge);
+        return top.results().stream().map(TracePosition::of).toList();
     }
 
     /** Those of some traces that a search finds, each joined from its parts. */

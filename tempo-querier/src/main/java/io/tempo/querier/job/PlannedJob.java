@@ -60,7 +60,7 @@ public record PlannedJob(
         return Math.max(1, job.scope().partitionCount());
     }
 
-        /** Another task on the same data. */
+    /** Another task on the same data. */
     public PlannedJob with(Task<?> task) {
         Job other = new Job(job.tenant(), task, job.scope(), job.subset());
         return new PlannedJob(other, place, rowGroup, startNanos, endNanos, bytes);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import com.google.common.collect.Lists;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 
@@ -227,7 +228,15 @@ class StoredCensusProperties {
         ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, spring, 10));
         RequestReport few = source.ask(traces -> Requests.count(traces, winter, 10));
 
-        assertThat(many.requests()).isCloseTo(500, withinPercentage(5));
+        assertThat(many.requests()).isEqualTo(500);
+        assertThat(
+                        source.ask(
+                                        traces ->
+                                                Changes.between(
+                                                        traces, spring, spring.before(100), false))
+                                .current()
+                                .failedShare())
+                .isEqualTo(0.122);
         assertThat(many.estimated()).containsExactly("requests", "cells");
         assertThat(many.failedRequests()).isEqualTo(61).isEqualTo(errors.failedRequests());
         assertThat(errors.groups())
@@ -265,6 +274,71 @@ class StoredCensusProperties {
         assertThat(source.ask(traces -> ErrorGroups.report(traces, spring, 10)).groups())
                 .extracting(ErrorReport.Group::failed, ErrorReport.Group::estimated)
                 .containsExactly(tuple(60L, false));
+    }
+
+    @Example
+    void aShortRangeHasAllErrorsOfAQueryThatIsFrequentAtOtherTimes() throws Exception {
+        Call tiny = server("tiny", 1);
+        SpanSource source = new SpanSource().add(BEFORE, 50_000, tiny).add(NOW, 10, tiny);
+        List<String> messages = List.of("one", "two", "three", "four", "five", "six");
+        messages.forEach(message -> source.add(NOW, 1, tiny.failing(message)));
+        source.inBlocks(_ -> 0);
+        Selection selection =
+                Selection.of("{ name = `serve` }", RANGE.startSeconds(), RANGE.endSeconds());
+
+        assertThat(source.ask(traces -> ErrorGroups.report(traces, selection, 10)).groups())
+                .extracting(ErrorReport.Group::message, ErrorReport.Group::failed)
+                .containsExactlyInAnyOrderElementsOf(
+                        Lists.transform(messages, message -> tuple(message, 1L)));
+    }
+
+    @Example
+    void lateSpansAreErrorsOfTheirTracesAndNoCalls() throws Exception {
+        Call late =
+                new Call(
+                        "stock",
+                        "late",
+                        Span.SpanKind.SPAN_KIND_INTERNAL,
+                        1,
+                        "",
+                        List.of(),
+                        _ -> {});
+        SpanSource source =
+                new SpanSource()
+                        .add(NOW, USUAL, server("web", 1, client("web", 1, server("stock", 1))))
+                        .add(
+                                NOW,
+                                3,
+                                server(
+                                        "web",
+                                        1,
+                                        client(
+                                                "web",
+                                                1,
+                                                server("stock", 1, late.failing("too late")))))
+                        .add(NOW, 5, server("web", 1, client("web", 1, server("stock", 1, late))))
+                        .inBlocks(
+                                one ->
+                                        one.getScopeSpans(0).getSpans(0).getName().equals("late")
+                                                ? 2
+                                                : KeyValues.text(
+                                                                        one.getResource()
+                                                                                .getAttributesList(),
+                                                                        "service.name")
+                                                                .length()
+                                                        / 5);
+        Selection web =
+                Selection.of(
+                        "{ resource.service.name = `web` }",
+                        RANGE.startSeconds(),
+                        RANGE.endSeconds());
+
+        assertThat(source.ask(traces -> ErrorGroups.report(traces, web, 10)).groups())
+                .extracting(ErrorReport.Group::message, ErrorReport.Group::requests)
+                .containsExactly(tuple("too late", 3L));
+        assertThat(map(source, RANGE).edges())
+                .extracting(ServiceMap.Edge::calls, ServiceMap.Edge::estimated)
+                .containsExactly(tuple(USUAL + 8L, false));
     }
 
     @Example

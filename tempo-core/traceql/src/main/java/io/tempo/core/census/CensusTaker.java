@@ -163,6 +163,11 @@ public final class CensusTaker {
         return Math.clamp(nanos / SECOND, 0, CensusPlan.MAX_SECOND);
     }
 
+    /** Whether the parent of some span was missing in the parts that a stratum of errors counts. */
+    public static boolean lacksParent(Stratum error) {
+        return (error.variant() & INCOMPLETE) != 0;
+    }
+
     void addAll() {
         boolean judges = plan.counts(Kind.ERROR) || plan.counts(Kind.REQUEST);
         IntStream.Builder withErrors = IntStream.builder();
@@ -242,10 +247,7 @@ public final class CensusTaker {
     }
 
     private void addOperation(int span, SpanOutcome outcome) {
-        boolean isEntry =
-                parentIds[span] == 0
-                        || kinds[span] == SpanKind.SERVER.code()
-                        || kinds[span] == SpanKind.CONSUMER.code();
+        boolean isEntry = parentIds[span] == 0 || isServing(span);
         if (isEntry && countsEntries) {
             count(Kind.ENTRY, span, Name.OPERATION, outcomeOf(outcome), second(span), 0);
         } else if (!isEntry && countsInner) {
@@ -253,6 +255,10 @@ public final class CensusTaker {
             Name name = dependencies.get().isDatabase(span) ? Name.DATABASES : Name.OPERATION;
             count(Kind.INNER, span, name, outcomeOf(outcome), second(span), 0);
         }
+    }
+
+    private boolean isServing(int span) {
+        return kinds[span] == SpanKind.SERVER.code() || kinds[span] == SpanKind.CONSUMER.code();
     }
 
     private void addTop(int trace, Outcome outcome) {
@@ -342,7 +348,13 @@ public final class CensusTaker {
                     case OPERATION -> operations.get().idOf(span);
                     case TARGET -> targets.get().ids()[span];
                 };
-        int variant = kind == Kind.DOUBTFUL && parentIds[span] == 0 ? 1 : 0;
+        boolean isVariant =
+                switch (kind) {
+                    case DOUBTFUL -> parentIds[span] == 0;
+                    case ORPHAN -> isServing(span);
+                    default -> false;
+                };
+        int variant = isVariant ? 1 : 0;
         double adjustedCount = adjustedCount(span);
         long ids = (long) service << Integer.SIZE | Integer.toUnsignedLong(operation);
         // The lowest bits of the weight do not matter.

@@ -53,7 +53,10 @@ public record Stratum(
         ENTRY,
         /** Likewise the other spans. It has no members. */
         INNER,
-        /** Spans whose parent is missing, by service and their own outcome. */
+        /**
+         * Spans whose parent is missing, by service and their own outcome. The variant of server
+         * and consumer spans is 1.
+         */
         ORPHAN,
         /**
          * Calls that no span answers, apart from those to databases. The operation is their target.
