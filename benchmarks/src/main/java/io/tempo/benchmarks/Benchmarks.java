@@ -12,6 +12,8 @@ import java.io.IOException;
         description = "Measures a server with Tempo's API and configuration. Linux only.",
         subcommands = {
             LiveIncident.class,
+            SettledIncident.class,
+            Chart.class,
             IngestCost.class,
             Investigation.class,
             Spike.class,

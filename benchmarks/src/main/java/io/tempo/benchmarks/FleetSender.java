@@ -28,6 +28,7 @@ final class FleetSender {
     private final List<Long> millis = new ArrayList<>();
     private long spans;
     private long refusals;
+    private final List<IOException> failures = new ArrayList<>();
 
     /** When each request was due that has not been acknowledged; unix nanoseconds. */
     private final Queue<Long> pending = new PriorityBlockingQueue<>();
@@ -40,9 +41,10 @@ final class FleetSender {
      * What was sent.
      *
      * @param refusals answers that made a request repeat
+     * @param failures of the requests that were given up; their spans are not counted
      * @param p99Millis of the time from sending a request to its acknowledgement
      */
-    record Sent(long spans, long refusals, long p99Millis) {}
+    record Sent(long spans, long refusals, List<IOException> failures, long p99Millis) {}
 
     /** Returns when all spans are acknowledged. Pods export at an interval. */
     static Sent send(ServerApi api, long spansPerSecond, Duration length, Duration interval)
@@ -56,10 +58,14 @@ final class FleetSender {
                         interval);
         FleetSender sender = new FleetSender(api);
         sender.send(Stream.generate(fleet::next).takeWhile(Objects::nonNull).iterator());
-        return sender.takeSent();
+        Sent sent = sender.takeSent();
+        if (!sent.failures.isEmpty()) {
+            throw new ExecutionException(sent.failures.getFirst());
+        }
+        return sent;
     }
 
-    /** Likewise, for any requests. */
+    /** Sends any requests, and goes on after one has failed. */
     void send(Iterator<BusyFleet.Request> requests)
             throws InterruptedException, ExecutionException {
         Semaphore connections = new Semaphore(CONNECTIONS);
@@ -90,13 +96,19 @@ final class FleetSender {
         }
     }
 
-    private void push(BusyFleet.Request request) throws IOException, InterruptedException {
+    private void push(BusyFleet.Request request) throws InterruptedException {
         long began = System.nanoTime();
-        int refused = api.push(DaysOfTraces.TENANT, request.body(), false);
-        synchronized (this) {
-            millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
-            spans += request.spans();
-            refusals += refused;
+        try {
+            int refused = api.push(DaysOfTraces.TENANT, request.body(), false);
+            synchronized (this) {
+                millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+                spans += request.spans();
+                refusals += refused;
+            }
+        } catch (IOException e) {
+            synchronized (this) {
+                failures.add(e);
+            }
         }
     }
 
@@ -116,8 +128,10 @@ final class FleetSender {
                 new Sent(
                         spans,
                         refusals,
+                        List.copyOf(failures),
                         millis.isEmpty() ? 0 : millis.get(millis.size() * 99 / 100));
         millis.clear();
+        failures.clear();
         spans = 0;
         refusals = 0;
         return sent;

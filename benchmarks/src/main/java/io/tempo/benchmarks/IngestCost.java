@@ -1,24 +1,17 @@
 package io.tempo.benchmarks;
 
-import io.tempo.core.storage.blocks.BlockStore;
-
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Measures the whole cost of a span. */
 @Command(
@@ -62,63 +55,20 @@ final class IngestCost implements Callable<Integer> {
             FleetSender.Sent sent =
                     FleetSender.send(
                             setup.api(), rate, Duration.ofSeconds(seconds), Duration.ofSeconds(5));
-            double cpu = awaitQuiet(server, blocks) - server.readyCpuSeconds();
+            double cpu =
+                    BucketFiles.awaitQuiet(server, blocks, quietSeconds) - server.readyCpuSeconds();
             System.out.printf(
                     "ready after %.1f s; %,d spans, %d refused requests%n",
                     server.readySeconds(), sent.spans(), sent.refusals());
             System.out.printf(
                     "%.1f CPU seconds a million spans; peak resident memory %d MiB%n",
                     cpu * 1e6 / sent.spans(), server.peakMegabytes());
-            List<File> live =
-                    files(blocks).stream()
-                            .filter(
-                                    file ->
-                                            !new File(file.getParent(), BlockStore.COMPACTED_META)
-                                                    .exists())
-                            .toList();
-            System.out.printf(
-                    "%d live blocks; bytes a span: %d in blocks, %d in indexes%n",
-                    live.stream().filter(file -> file.getName().endsWith(".parquet")).count(),
-                    bytes(live, ".parquet") / sent.spans(),
-                    bytes(live, ".idx") / sent.spans());
+            BucketFiles.printSizes(blocks, sent.spans());
             System.out.printf(
                     "%,d spans counted%n",
                     setup.api().count(DaysOfTraces.TENANT, start, Instant.now().getEpochSecond()));
         }
         ServerSetup.delete(folder);
         return 0;
-    }
-
-    /** Returns the server's CPU seconds when it wrote its last file. */
-    private double awaitQuiet(MeasuredServer server, Path blocks) throws InterruptedException {
-        Set<File> seen = new HashSet<>();
-        double cpu = server.cpuSeconds();
-        int quiet = 0;
-        while (quiet++ < quietSeconds) {
-            TimeUnit.SECONDS.sleep(1);
-            if (seen.addAll(files(blocks))) {
-                cpu = server.cpuSeconds();
-                quiet = 0;
-            }
-        }
-        return cpu;
-    }
-
-    /** Data and index files. Unlike a walk, this tolerates files that are deleted meanwhile. */
-    private static List<File> files(Path path) {
-        File[] children = path.toFile().listFiles();
-        if (children == null) {
-            return path.toString().matches(".*\\.(parquet|idx)")
-                    ? List.of(path.toFile())
-                    : List.of();
-        }
-        return Stream.of(children).flatMap(child -> files(child.toPath()).stream()).toList();
-    }
-
-    private static long bytes(List<File> files, String ending) {
-        return files.stream()
-                .filter(file -> file.getName().endsWith(ending))
-                .mapToLong(File::length)
-                .sum();
     }
 }

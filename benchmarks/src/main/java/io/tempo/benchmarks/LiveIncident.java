@@ -1,7 +1,5 @@
 package io.tempo.benchmarks;
 
-import com.fasterxml.jackson.databind.JsonNode;
-
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -13,8 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
@@ -23,7 +19,8 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.function.DoubleSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Measures an investigation of the last minutes while spans arrive at full rate. */
@@ -67,11 +64,23 @@ final class LiveIncident implements Callable<Integer> {
     private Optional<Path> kept = Optional.empty();
 
     @Option(
+            names = "--settle",
+            paramLabel = "SECONDS",
+            description =
+                    "at the end, waits until no block or index has been written for so long, and"
+                            + " prints the bytes a span")
+    private int quietSeconds;
+
+    @Option(names = "--save", paramLabel = "FILE", description = "for the figures that chart draws")
+    private Optional<Path> saved = Optional.empty();
+
+    @Option(
             names = "--ask",
             split = ",",
             description =
-                    "pages (of the web UI, in headless Chromium), questions (in TraceQL), or both")
-    private Set<Asked> asked = EnumSet.allOf(Asked.class);
+                    "pages (of the web UI, in headless Chromium), questions (in TraceQL), both, or"
+                        + " nothing")
+    private Set<Asked> asked = EnumSet.of(Asked.PAGES, Asked.QUESTIONS);
 
     @Option(names = "--requests", description = "prints each request of a page, with its times")
     private boolean showsRequests;
@@ -80,7 +89,8 @@ final class LiveIncident implements Callable<Integer> {
 
     private enum Asked {
         PAGES,
-        QUESTIONS
+        QUESTIONS,
+        NOTHING
     }
 
     /** The second of the run at which the next or the current incident begins. */
@@ -88,17 +98,33 @@ final class LiveIncident implements Callable<Integer> {
 
     private volatile boolean sending = true;
     private int faults;
-    private double reportedCpuSeconds;
+    private Supplier<Usage> usage = Usage::ofClock;
+    private LongSupplier peakMegabytes = () -> 0;
+
+    /** The usage and the acknowledged spans at the last report. */
+    private Usage reported;
+
+    private long spans;
+
+    /** Of the first investigation. */
+    private Figures figures;
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         if (command.isEmpty() == running.isEmpty()) {
             throw new IOException("expected either a server's command after --, or --running");
         }
+        if (command.isEmpty() && (quietSeconds > 0 || saved.isPresent() || kept.isPresent())) {
+            throw new IOException("--folder, --settle and --save need a server's command");
+        }
+        if (kept.isPresent() && Files.exists(kept.get().resolve("bucket"))) {
+            throw new IOException(
+                    kept.get() + " has the bucket of an earlier run; expected a new folder");
+        }
         if (command.isEmpty()) {
             try (ServerApi api = new ServerApi(running.get(0), running.get(1))) {
                 api.retryConnections();
-                run(api, () -> Double.NaN);
+                run(api);
             }
         } else {
             runServer();
@@ -118,9 +144,23 @@ final class LiveIncident implements Callable<Integer> {
                                 IngestCost.SETTINGS,
                                 false);
                 MeasuredServer server = setup.start()) {
-            run(setup.api(), server::cpuSeconds);
+            usage = () -> Usage.of(server, bucket);
+            peakMegabytes = server::peakMegabytes;
+            run(setup.api());
+            if (saved.isPresent()) {
+                figures.write(saved.get());
+            }
+            if (quietSeconds > 0) {
+                double cpu = BucketFiles.awaitQuiet(server, blocks, quietSeconds);
+                System.out.printf("settled with %.0f CPU seconds%n", cpu - reported.cpuSeconds());
+                BucketFiles.printSizes(blocks, spans);
+            }
             System.out.printf("peak resident memory %d MiB%n", server.peakMegabytes());
-            server.stop();
+            if (kept.isPresent()) {
+                server.stop();
+            } else {
+                server.kill();
+            }
         }
         if (kept.isEmpty()) {
             ServerSetup.delete(folder);
@@ -132,8 +172,7 @@ final class LiveIncident implements Callable<Integer> {
         return Math.min(QUARTER_SECONDS, minutes.getFirst() * 60L) / 3;
     }
 
-    private void run(ServerApi api, DoubleSupplier cpuSeconds)
-            throws IOException, InterruptedException, ExecutionException {
+    private void run(ServerApi api) throws IOException, InterruptedException, ExecutionException {
         long first =
                 Math.ceilDiv(Instant.now().getEpochSecond(), MarketQuestions.STEP)
                         * MarketQuestions.STEP;
@@ -157,20 +196,28 @@ final class LiveIncident implements Callable<Integer> {
                             return null;
                         });
         Thread.ofPlatform().daemon().start(sent);
-        MarketPages pages = new MarketPages(api, market, sender, first, cpuSeconds, showsRequests);
-        warmUp(api, sender, truth, first);
+        reported = usage.get();
+        MarketPages pages =
+                new MarketPages(
+                        api, market, sender, first, () -> usage.get().cpuSeconds(), showsRequests);
+        MarketAsker asker = new MarketAsker(api, usage);
+        long warm = first + 3 * MarketQuestions.STEP;
+        sender.awaitSent(EXPORT_SECONDS + warm);
+        if (!asked.contains(Asked.NOTHING)) {
+            asker.warmUp(truth, warm);
+        }
         if (asked.contains(Asked.PAGES)) {
             pages.warmUp();
         }
-        report("warm-up", sender, cpuSeconds);
+        report("warm-up", sender);
         for (int minute : minutes) {
             long end = first + minute * 60L;
             incidentStart = minute * 60L - incidentSeconds();
-            for (long left = (end - Instant.now().getEpochSecond()) / REPORT_SECONDS;
-                    left >= 0;
-                    left--) {
-                sender.awaitSent(EXPORT_SECONDS + end - left * REPORT_SECONDS);
-                report("until minute " + (minute - left * REPORT_SECONDS / 60), sender, cpuSeconds);
+            Figures ingest = measureIngest(sender, minute, end);
+            if (figures == null && kept.isPresent()) {
+                long start = Math.max(first, end - QUARTER_SECONDS);
+                new SettledIncident.Run(first, rate, troubles, first + incidentStart, start, end)
+                        .write(kept.get());
             }
             for (long seconds :
                     end - first < HOUR_SECONDS
@@ -180,85 +227,91 @@ final class LiveIncident implements Callable<Integer> {
                 if (asked.contains(Asked.PAGES)) {
                     System.out.printf("pages for the last %d minutes:%n", (end - start) / 60);
                     faults += pages.measure(seconds);
-                    report("during the pages", sender, cpuSeconds);
+                    report("during the pages", sender);
                 }
+                sender.awaitSent(
+                        end
+                                + EXPORT_SECONDS
+                                + (troubles.backlog ? Marketplace.BACKLOG_SECONDS : 0));
+                List<Figures.Answer> answers = List.of();
                 if (asked.contains(Asked.QUESTIONS)) {
-                    sender.awaitSent(
-                            end
-                                    + EXPORT_SECONDS
-                                    + (troubles.backlog ? Marketplace.BACKLOG_SECONDS : 0));
                     System.out.printf(
                             "questions about %d minutes, from %d to %d:%n",
                             (end - start) / 60, start, end);
-                    investigate(api, new MarketQuestions(truth, start, end), cpuSeconds);
-                    report("during the questions", sender, cpuSeconds);
+                    answers = asker.investigate(new MarketQuestions(truth, start, end), () -> {});
+                    faults += MarketAsker.faults(answers);
+                    report("during the questions", sender);
+                }
+                if (figures == null) {
+                    long peak = Math.max(ingest.peakMegabytes(), peakMegabytes.getAsLong());
+                    figures =
+                            new Figures(
+                                    ingest.rate(), ingest.cpuSeconds(), peak, answers, List.of());
                 }
             }
         }
         sending = false;
         sent.get();
-        report("last exports", sender, cpuSeconds);
+        report("last exports", sender);
         System.out.printf("%,d traces were sent%n", market.traces());
     }
 
-    private void report(String period, FleetSender sender, DoubleSupplier cpuSeconds) {
-        FleetSender.Sent sent = sender.takeSent();
-        double cpu = cpuSeconds.getAsDouble();
-        System.out.printf(
-                "%s: %,d spans, %d refused requests, push p99 %d ms, %.0f CPU seconds%n",
-                period, sent.spans(), sent.refusals(), sent.p99Millis(), cpu - reportedCpuSeconds);
-        reportedCpuSeconds = cpu;
-        faults += sent.refusals() > 0 ? 1 : 0;
-    }
-
-    /** Asks about a few seconds, which cover no block: the result cache keeps nothing of use. */
-    private static void warmUp(ServerApi api, FleetSender sender, MarketTruth truth, long first)
+    /** Waits until the spans up to a minute are acknowledged, and prints what they have cost. */
+    private Figures measureIngest(FleetSender sender, int minute, long end)
             throws InterruptedException {
-        long end = first + 3 * MarketQuestions.STEP;
-        sender.awaitSent(EXPORT_SECONDS + end);
-        for (MarketQuestions.Question question :
-                new MarketQuestions(truth, end - MarketQuestions.STEP, end).all()) {
-            ask(api, question);
+        Usage before = reported;
+        long spansBefore = spans;
+        for (long left = Math.max(0, end - Instant.now().getEpochSecond()) / REPORT_SECONDS;
+                left >= 0;
+                left--) {
+            sender.awaitSent(EXPORT_SECONDS + end - left * REPORT_SECONDS);
+            report("until minute " + (minute - left * REPORT_SECONDS / 60), sender);
         }
-    }
-
-    private void investigate(ServerApi api, MarketQuestions questions, DoubleSupplier cpuSeconds)
-            throws InterruptedException {
-        System.out.printf("%-32s      s    CPU%n", "");
-        List<Double> times = new ArrayList<>();
-        int right = 0;
-        for (MarketQuestions.Question question : questions.all()) {
-            double cpu = cpuSeconds.getAsDouble();
-            Outcome outcome = ask(api, question);
+        Usage used = reported.since(before);
+        double millions = (spans - spansBefore) / 1e6;
+        Figures ingest =
+                new Figures(
+                        Math.round(millions * 1e6 / used.seconds()),
+                        used.cpuSeconds() / millions,
+                        peakMegabytes.getAsLong(),
+                        List.of(),
+                        List.of());
+        if (!command.isEmpty()) {
             System.out.printf(
-                    "%-32s %6.2f %6.2f  %s%n",
-                    question.name(),
-                    outcome.seconds,
-                    cpuSeconds.getAsDouble() - cpu,
-                    outcome.fault.orElse("right"));
-            times.add(outcome.seconds);
-            right += outcome.fault.isEmpty() ? 1 : 0;
+                    "ingest alone, for %.0f s: %,d spans a second, peak resident memory %d MiB%n"
+                            + "a million spans: %.1f CPU seconds; in the bucket %.0f writes, %.0f"
+                            + " listings, %.0f reads of %.0f MB%n",
+                    used.seconds(),
+                    ingest.rate(),
+                    ingest.peakMegabytes(),
+                    ingest.cpuSeconds(),
+                    used.writes() / millions,
+                    used.listings() / millions,
+                    used.reads() / millions,
+                    used.bytes() / 1e6 / millions);
         }
-        Collections.sort(times);
-        faults += times.size() - right;
-        System.out.printf(
-                "%d of %d answers right; median %.2f s, longest %.2f s%n",
-                right, times.size(), times.get(times.size() / 2), times.getLast());
+        return ingest;
     }
 
-    private record Outcome(double seconds, Optional<String> fault) {}
-
-    private static Outcome ask(ServerApi api, MarketQuestions.Question question)
-            throws InterruptedException {
-        long began = System.nanoTime();
-        try {
-            JsonNode answer = api.query(DaysOfTraces.TENANT, question.uri());
-            double seconds = (System.nanoTime() - began) / 1e9;
-            question.check().accept(answer);
-            return new Outcome(seconds, Optional.empty());
-        } catch (IOException | MarketQuestions.WrongAnswerException e) {
-            return new Outcome(
-                    (System.nanoTime() - began) / 1e9, Optional.of(String.valueOf(e.getMessage())));
+    private void report(String period, FleetSender sender) {
+        FleetSender.Sent sent = sender.takeSent();
+        Usage now = usage.get();
+        Usage used = now.since(reported);
+        reported = now;
+        spans += sent.spans();
+        System.out.printf(
+                "%s: %,d spans in %.0f s, %d refused requests, push p99 %d ms, %.0f CPU seconds%n",
+                period,
+                sent.spans(),
+                used.seconds(),
+                sent.refusals(),
+                sent.p99Millis(),
+                used.cpuSeconds());
+        if (!sent.failures().isEmpty()) {
+            System.out.printf(
+                    "%d requests were given up, the first after %s%n",
+                    sent.failures().size(), sent.failures().getFirst());
         }
+        faults += sent.refusals() > 0 || !sent.failures().isEmpty() ? 1 : 0;
     }
 }

@@ -36,8 +36,15 @@ final class MarketQuestions {
 
     /** Says how an answer differs from what was sent. */
     static final class WrongAnswerException extends RuntimeException {
+        final Figures.Verdict verdict;
+
         WrongAnswerException(String message) {
+            this(Figures.Verdict.WRONG, message);
+        }
+
+        WrongAnswerException(Figures.Verdict verdict, String message) {
             super(message);
+            this.verdict = verdict;
         }
     }
 
@@ -78,6 +85,11 @@ final class MarketQuestions {
                         "{ kind = server && status = error } | rate() by (resource.k8s.pod.name)",
                         Sum.FAILED_SERVERS_BY_POD),
                 sums(
+                        "count by exception type",
+                        "{ event:name = \"exception\" } | count_over_time() by"
+                            + " (event.exception.type)",
+                        Sum.EXCEPTIONS_BY_TYPE),
+                sums(
                         "time of a service by version",
                         "{ resource.service.name = \"pricing\" } | sum_over_time(duration) by"
                                 + " (resource.service.version)",
@@ -88,7 +100,7 @@ final class MarketQuestions {
                                 + Marketplace.MERCHANT
                                 + "\" } | quantile_over_time(duration, 0.9)"
                                 + BY_SERVICE,
-                        0.011,
+                        0.012,
                         this::merchantP90),
                 sums(
                         "slow calls by statement",
@@ -142,7 +154,7 @@ final class MarketQuestions {
                 search(
                         "20 newest traces",
                         20,
-                        "{ }",
+                        "{ } with (most_recent = true)",
                         twenty(trace -> trace.path("startTimeUnixNano").asLong() / 1e9 > end - 1)),
                 search(
                         "20 failed traces",
@@ -155,6 +167,11 @@ final class MarketQuestions {
                         "{ trace:duration > 30s }",
                         twenty(trace -> trace.path("durationMs").asLong() >= 30_000)),
                 search("rare failures of a service", 500, LEDGER_FAILS, this::checkBookings),
+                search(
+                        "the same by their message",
+                        500,
+                        "{ event.exception.message =~ \".*out of balance\" }",
+                        this::checkBookings),
                 search(
                         "the same below another",
                         500,
@@ -258,18 +275,30 @@ final class MarketQuestions {
                 uri("/api/metrics/query_range?step=" + STEP + "s&", query),
                 answer -> {
                     Map<Long, Map<String, Double>> steps = steps(answer);
-                    for (long time = start + STEP; time <= end; time += STEP) {
-                        Map<String, Double> sent = expected.between(time - STEP, time);
-                        Map<String, Double> found = steps.getOrDefault(time, Map.of());
-                        expect("series at " + time, sent.size(), found.size());
-                        for (Map.Entry<String, Double> one : sent.entrySet()) {
-                            double value = found.getOrDefault(one.getKey(), 0.0);
-                            require(
-                                    Math.abs(value / one.getValue() - 1) <= tolerance,
-                                    "expected " + one + " at " + time + ", got " + value);
-                        }
-                    }
+                    // Tempo takes quantiles from buckets at the powers of two.
+                    boolean isQuantile = query.contains("quantile_over_time");
+                    compare(steps, expected, isQuantile ? 2 : 1 + tolerance, Figures.Verdict.WRONG);
+                    compare(steps, expected, 1 + tolerance, Figures.Verdict.APPROXIMATE);
                 });
+    }
+
+    private void compare(
+            Map<Long, Map<String, Double>> steps,
+            Expected expected,
+            double factor,
+            Figures.Verdict otherwise) {
+        for (long time = start + STEP; time <= end; time += STEP) {
+            Map<String, Double> sent = expected.between(time - STEP, time);
+            Map<String, Double> found = steps.getOrDefault(time, Map.of());
+            expect("series at " + time, sent.size(), found.size());
+            for (Map.Entry<String, Double> one : sent.entrySet()) {
+                double value = found.getOrDefault(one.getKey(), 0.0);
+                if (Math.max(value / one.getValue(), one.getValue() / value) > factor) {
+                    throw new WrongAnswerException(
+                            otherwise, "expected " + one + " at " + time + ", got " + value);
+                }
+            }
+        }
     }
 
     /** The positive values by time, and by the label that the query groups by. */

@@ -1,8 +1,11 @@
 package io.tempo.benchmarks;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect;
+
 import picocli.CommandLine.Option;
 
 /** Options that make the {@link Marketplace} harder to answer for. */
+@JsonAutoDetect(fieldVisibility = JsonAutoDetect.Visibility.ANY)
 final class MarketTroubles {
 
     @Option(

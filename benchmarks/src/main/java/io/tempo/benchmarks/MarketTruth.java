@@ -25,6 +25,7 @@ final class MarketTruth {
         FAILED_ROOTS_BY_CAUSE,
         SERVERS_BY_SERVICE,
         FAILED_SERVERS_BY_POD,
+        EXCEPTIONS_BY_TYPE,
         ROOTS_BY_OUTCOME,
         /** Server and consumer spans. */
         ENTRIES,

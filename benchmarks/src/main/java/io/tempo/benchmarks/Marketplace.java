@@ -41,11 +41,14 @@ final class Marketplace {
     /** The longest time between the exports of a pod that has fallen behind. */
     static final int BACKLOG_SECONDS = 30;
 
+    /** How many calls of {@link #advance} make a second. */
+    static final int TICKS_PER_SECOND = 10;
+
     /** Its pods of "auth" fall behind in a backlog; those of the other zones fail in an outage. */
     private static final String LATE_ZONE = "zone-2";
 
     private static final int PODS = 30;
-    private static final int TICKS_PER_SECOND = 10;
+
     private static final int EXPORT_TICKS = 50;
     private static final int SPANS_PER_EXPORT = 2_000;
     private static final long MILLISECOND = 1_000_000;
@@ -450,10 +453,10 @@ final class Marketplace {
                 truth.add(Sum.CART_TOTAL_BY_ZONE, pod.zone, start, total);
             }
             if (failsIn.equals(pod.service)) {
-                span.exception(
-                        now,
-                        "*" + failsIn + ".Error",
-                        "shard " + random.nextInt(900) + " is not available");
+                String type = "*" + failsIn + ".Error";
+                String state = failsIn.equals("ledger") ? "out of balance" : "not available";
+                span.exception(now, type, "shard " + random.nextInt(900) + " is " + state);
+                truth.add(Sum.EXCEPTIONS_BY_TYPE, type, start, 1);
             }
         }
 

@@ -32,7 +32,8 @@ record QueryCost(int results, double seconds, double cpuSeconds, long reads, lon
                 results, seconds, cpuSeconds, bucket.reads() - reads, bucket.bytes() - bytes);
     }
 
-    private static void awaitQuiet(SlowBucket bucket) throws InterruptedException {
+    /** Waits until the bucket has not been read for half a second. */
+    static void awaitQuiet(SlowBucket bucket) throws InterruptedException {
         long before;
         do {
             before = bucket.reads();

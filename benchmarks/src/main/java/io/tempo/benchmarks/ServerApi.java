@@ -140,7 +140,13 @@ final class ServerApi implements AutoCloseable {
 
     /** The JSON of a tenant's request; fails if it is partial. */
     JsonNode query(String tenant, String uri) throws IOException, InterruptedException {
-        HttpResponse<byte[]> response = send(get(tenant, uri, JSON));
+        return query(tenant, uri, TIMEOUT);
+    }
+
+    /** Likewise, with a time limit. */
+    JsonNode query(String tenant, String uri, Duration patience)
+            throws IOException, InterruptedException {
+        HttpResponse<byte[]> response = send(within(patience, get(tenant, uri, JSON)));
         if (response.statusCode() != 200) {
             throw failure(response, uri + " of " + tenant);
         }
@@ -155,10 +161,7 @@ final class ServerApi implements AutoCloseable {
     int status(String tenant, String uri, Duration patience)
             throws IOException, InterruptedException {
         try {
-            return send(HttpRequest.newBuilder(get(tenant, uri, JSON), (_, _) -> true)
-                            .timeout(patience)
-                            .build())
-                    .statusCode();
+            return send(within(patience, get(tenant, uri, JSON))).statusCode();
         } catch (HttpTimeoutException e) {
             return 0;
         }
@@ -209,6 +212,10 @@ final class ServerApi implements AutoCloseable {
                 .header("Accept", accept)
                 .header(TENANT, tenant)
                 .build();
+    }
+
+    private static HttpRequest within(Duration patience, HttpRequest request) {
+        return HttpRequest.newBuilder(request, (_, _) -> true).timeout(patience).build();
     }
 
     private HttpResponse<byte[]> send(HttpRequest request)

@@ -51,7 +51,13 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
               protocols:
                 http:
                   endpoint: 127.0.0.1:%d
+        memberlist:
+          bind_addr: [127.0.0.1]
+          bind_port: 0
         live_store:
+          shutdown_marker_dir: markers
+          ring:
+            instance_addr: 127.0.0.1
           wal:
             path: live
         overrides:

@@ -61,7 +61,9 @@ final class SlowBucket implements AutoCloseable {
     private final Duration delay;
     private final HttpServer server;
     private final Map<String, SortedMap<Integer, byte[]>> uploads = new ConcurrentHashMap<>();
-    private final LongAdder requests = new LongAdder();
+    private final LongAdder reads = new LongAdder();
+    private final LongAdder listings = new LongAdder();
+    private final LongAdder writes = new LongAdder();
     private final LongAdder bytes = new LongAdder();
 
     /** Serves on a free port. */
@@ -80,9 +82,18 @@ final class SlowBucket implements AutoCloseable {
         return server.getAddress().getPort();
     }
 
-    /** Reads and listings so far. */
+    /** Requests for objects so far. */
     long reads() {
-        return requests.sum();
+        return reads.sum();
+    }
+
+    long listings() {
+        return listings.sum();
+    }
+
+    /** Requests that are billed as writes so far: also copies and the steps of an upload. */
+    long writes() {
+        return writes.sum();
     }
 
     /** Bytes of objects that were read so far. */
@@ -98,7 +109,7 @@ final class SlowBucket implements AutoCloseable {
             try {
                 switch (exchange.getRequestMethod()) {
                     case "GET", "HEAD" -> {
-                        requests.increment();
+                        (key.isEmpty() ? listings : reads).increment();
                         if (key.isEmpty()) {
                             list(exchange, query);
                         } else {
@@ -195,6 +206,7 @@ final class SlowBucket implements AutoCloseable {
 
     private void put(HttpExchange exchange, String key, Map<String, String> query)
             throws IOException {
+        writes.increment();
         String source = exchange.getRequestHeaders().getFirst("x-amz-copy-source");
         if (query.containsKey("uploadId")) {
             String part = query.get("partNumber");
@@ -211,6 +223,7 @@ final class SlowBucket implements AutoCloseable {
 
     private void beginOrCompleteUpload(HttpExchange exchange, String key, String upload)
             throws IOException {
+        writes.increment();
         if (upload == null) {
             String id = UUID.randomUUID().toString();
             uploads.put(id, new ConcurrentSkipListMap<>());

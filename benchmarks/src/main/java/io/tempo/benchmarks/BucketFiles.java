@@ -1,0 +1,73 @@
+package io.tempo.benchmarks;
+
+import io.tempo.core.storage.blocks.BlockStore;
+
+import java.io.File;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** The blocks and indexes in the folder of a {@link SlowBucket}. */
+final class BucketFiles {
+
+    private BucketFiles() {}
+
+    /** Prints the bytes a span of the blocks that no merge has replaced. */
+    static void printSizes(Path blocks, long spans) {
+        List<File> live =
+                files(blocks).stream()
+                        .filter(
+                                file ->
+                                        !new File(file.getParent(), BlockStore.COMPACTED_META)
+                                                .exists())
+                        .toList();
+        long data = bytes(live, ".parquet") / Math.max(1, spans);
+        long indexes = bytes(live, ".idx") / Math.max(1, spans);
+        System.out.printf(
+                "%d live blocks; bytes a span: %d in blocks, %d in indexes%n",
+                live.stream().filter(file -> file.getName().endsWith(".parquet")).count(),
+                data,
+                indexes);
+    }
+
+    /**
+     * Waits until no file has been added for so many seconds.
+     *
+     * @return the server's CPU seconds when it wrote its last one
+     */
+    static double awaitQuiet(MeasuredServer server, Path blocks, int quietSeconds)
+            throws InterruptedException {
+        Set<File> seen = new HashSet<>();
+        double cpu = server.cpuSeconds();
+        int quiet = 0;
+        while (quiet++ < quietSeconds) {
+            TimeUnit.SECONDS.sleep(1);
+            if (seen.addAll(files(blocks))) {
+                cpu = server.cpuSeconds();
+                quiet = 0;
+            }
+        }
+        return cpu;
+    }
+
+    /** Data and index files. Unlike a walk, this tolerates files that are deleted meanwhile. */
+    private static List<File> files(Path path) {
+        File[] children = path.toFile().listFiles();
+        if (children == null) {
+            return path.toString().matches(".*\\.(parquet|idx)")
+                    ? List.of(path.toFile())
+                    : List.of();
+        }
+        return Stream.of(children).flatMap(child -> files(child.toPath()).stream()).toList();
+    }
+
+    private static long bytes(List<File> files, String ending) {
+        return files.stream()
+                .filter(file -> file.getName().endsWith(ending))
+                .mapToLong(File::length)
+                .sum();
+    }
+}

@@ -1,0 +1,102 @@
+package io.tempo.benchmarks;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+
+/** Measures the questions of {@link LiveIncident} on the blocks that it has left. */
+@Command(
+        name = "settled",
+        description =
+                "Starts a server with an empty disk on the bucket of a run of live, and asks that"
+                        + " run's first questions again. Exits with 1 if an answer is wrong.")
+final class SettledIncident implements Callable<Integer> {
+
+    /** Tempo would look for the last 15 minutes only in its live-store. */
+    private static final String SETTINGS =
+            BucketBenchmark.SETTINGS.replace(
+                    "    max_duration: 0s\n",
+                    "    max_duration: 0s\n    query_backend_after: 1s\n");
+
+    @Parameters(paramLabel = "COMMAND", arity = "1..*", description = "the server's, after --")
+    private List<String> command = List.of();
+
+    @Option(names = "--folder", required = true, description = "of live, run with --settle")
+    private Path folder;
+
+    @Option(names = "--warm-up", description = "rounds of the questions, each about 15 seconds")
+    private int warmUpRounds = 2;
+
+    @Option(
+            names = "--save",
+            paramLabel = "FILE",
+            description = "adds the answers to these figures")
+    private Optional<Path> saved = Optional.empty();
+
+    /** All that decides the spans of a run up to its first questions. Times are unix seconds. */
+    record Run(
+            long first,
+            int rate,
+            MarketTroubles troubles,
+            long incidentStart,
+            long start,
+            long end) {
+
+        private static final String FILE = "run.json";
+
+        void write(Path folder) throws IOException {
+            new ObjectMapper().writeValue(folder.resolve(FILE).toFile(), this);
+        }
+
+        static Run read(Path folder) throws IOException {
+            return new ObjectMapper().readValue(folder.resolve(FILE).toFile(), Run.class);
+        }
+
+        /** Makes the spans again, without sending them. */
+        MarketTruth replay() {
+            Marketplace market =
+                    new Marketplace(
+                            first, rate, troubles, second -> first + second >= incidentStart);
+            for (long tick = 0; tick <= (end - first) * Marketplace.TICKS_PER_SECOND; tick++) {
+                market.advance();
+            }
+            return market.truth(MarketFilter.NONE);
+        }
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Run run = Run.read(folder);
+        MarketTruth truth = run.replay();
+        Path home = Files.createTempDirectory(folder, "server");
+        List<Figures.Answer> answers;
+        try (SlowBucket bucket = new SlowBucket(folder.resolve("bucket"), Duration.ofMillis(20));
+                ServerSetup setup = ServerSetup.inBucket(command, home, bucket, SETTINGS, false);
+                MeasuredServer server = setup.start()) {
+            MarketAsker asker = new MarketAsker(setup.api(), () -> Usage.of(server, bucket));
+            for (int round = 1; round <= warmUpRounds; round++) {
+                asker.warmUp(
+                        truth, Math.min(run.end, run.first + (long) round * MarketQuestions.STEP));
+            }
+            answers =
+                    asker.investigate(
+                            new MarketQuestions(truth, run.start, run.end),
+                            () -> QueryCost.awaitQuiet(bucket));
+            System.out.printf("peak resident memory %d MiB%n", server.peakMegabytes());
+        }
+        if (saved.isPresent()) {
+            Figures.readOrEmpty(saved.get()).withSettled(answers).write(saved.get());
+        }
+        return MarketAsker.faults(answers) == 0 ? 0 : 1;
+    }
+}
