@@ -1,10 +1,8 @@
 package io.tempo.benchmarks;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
-import io.opentelemetry.proto.trace.v1.Status;
+import io.tempo.core.load.SpanWriter;
 import io.tempo.core.otlp.ProtoWriter;
 
 import java.util.HexFormat;
@@ -112,13 +110,12 @@ final class FleetSpans {
                     case WORK -> database(noun) + "Repository.load";
                 };
         network(noun);
-        out.bytes(Span.NAME_FIELD_NUMBER, name.getBytes(UTF_8));
-        out.varint(
-                Span.KIND_FIELD_NUMBER,
+        fields.operation(
+                name,
                 switch (role) {
-                    case HANDLER -> Span.SpanKind.SPAN_KIND_SERVER_VALUE;
-                    case CALL, QUERY -> Span.SpanKind.SPAN_KIND_CLIENT_VALUE;
-                    case WORK -> Span.SpanKind.SPAN_KIND_INTERNAL_VALUE;
+                    case HANDLER -> Span.SpanKind.SPAN_KIND_SERVER;
+                    case CALL, QUERY -> Span.SpanKind.SPAN_KIND_CLIENT;
+                    case WORK -> Span.SpanKind.SPAN_KIND_INTERNAL;
                 });
         if (failed) {
             fail(noun, endNanos);
@@ -186,19 +183,8 @@ final class FleetSpans {
             stack.append(".step").append(site.nextInt(400)).append('(').append(owner);
             stack.append(".java:").append(site.nextInt(900)).append(')');
         }
-        int event = out.begin(Span.EVENTS_FIELD_NUMBER);
-        out.fixed64(Span.Event.TIME_UNIX_NANO_FIELD_NUMBER, timeNanos);
-        out.bytes(Span.Event.NAME_FIELD_NUMBER, "exception".getBytes(UTF_8));
-        writeTo(out, Span.Event.ATTRIBUTES_FIELD_NUMBER);
-        text("exception.type", type);
-        text("exception.stacktrace", stack.toString());
-        out.end(event);
-        Status status =
-                Status.newBuilder()
-                        .setCode(Status.StatusCode.STATUS_CODE_ERROR)
-                        .setMessage("timed out")
-                        .build();
-        out.bytes(Span.STATUS_FIELD_NUMBER, status.toByteArray());
+        fields.exception(timeNanos, type, "stacktrace", stack.toString());
+        fields.fail("timed out");
     }
 
     private void writeTo(ProtoWriter writer, int attributeField) {

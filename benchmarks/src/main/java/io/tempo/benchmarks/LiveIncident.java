@@ -79,7 +79,7 @@ final class LiveIncident implements Callable<Integer> {
             split = ",",
             description =
                     "pages (of the web UI, in headless Chromium), questions (in TraceQL), both, or"
-                        + " nothing")
+                            + " nothing")
     private Set<Asked> asked = EnumSet.of(Asked.PAGES, Asked.QUESTIONS);
 
     @Option(names = "--requests", description = "prints each request of a page, with its times")

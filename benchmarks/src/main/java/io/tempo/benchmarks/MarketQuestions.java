@@ -87,7 +87,7 @@ final class MarketQuestions {
                 sums(
                         "count by exception type",
                         "{ event:name = \"exception\" } | count_over_time() by"
-                            + " (event.exception.type)",
+                                + " (event.exception.type)",
                         Sum.EXCEPTIONS_BY_TYPE),
                 sums(
                         "time of a service by version",

@@ -3,6 +3,7 @@ package io.tempo.benchmarks;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.benchmarks.MarketTruth.Sum;
+import io.tempo.core.load.SpanWriter;
 import io.tempo.core.otlp.ProtoWriter;
 
 import java.util.ArrayList;
@@ -455,7 +456,8 @@ final class Marketplace {
             if (failsIn.equals(pod.service)) {
                 String type = "*" + failsIn + ".Error";
                 String state = failsIn.equals("ledger") ? "out of balance" : "not available";
-                span.exception(now, type, "shard " + random.nextInt(900) + " is " + state);
+                span.exception(
+                        now, type, "message", "shard " + random.nextInt(900) + " is " + state);
                 truth.add(Sum.EXCEPTIONS_BY_TYPE, type, start, 1);
             }
         }
@@ -486,11 +488,12 @@ final class Marketplace {
         private void span(
                 Pod pod, SpanKind kind, String name, long start, Consumer<SpanWriter> fields) {
             int mark = pod.unsent.begin(2);
+            SpanWriter span = new SpanWriter(pod.unsent, Span.ATTRIBUTES_FIELD_NUMBER);
             fields.accept(
-                    new SpanWriter(pod.unsent, Span.ATTRIBUTES_FIELD_NUMBER)
-                            .operation(name, kind, failed)
-                            .times(start, now)
-                            .text("merchant.id", merchant));
+                    span.operation(name, kind).times(start, now).text("merchant.id", merchant));
+            if (failed) {
+                span.fail("");
+            }
             pod.unsent.end(mark);
             pod.unsentSpans++;
             spans++;

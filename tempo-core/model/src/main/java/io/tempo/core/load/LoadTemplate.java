@@ -31,7 +31,6 @@ final class LoadTemplate {
     static final int SPAN_KIND_SERVER = 2;
     static final int SPAN_KIND_CLIENT = 3;
     static final int SPAN_KIND_PRODUCER = 4;
-    static final int STATUS_CODE_ERROR = 2;
 
     final byte[] bytes;
     int traceId;
@@ -72,18 +71,13 @@ final class LoadTemplate {
         user = string(out, 9, "enduser.id", "user-" + "0".repeat(USER_DIGITS)) + "user-".length();
         payloadBytes = integer(out, 9, "http.request.body.size", 128);
         string(out, 9, "server.address", SERVICES[(service + 1) % SERVICES.length] + ".internal");
-        bool(out, 9, "app.cache.hit", operation % 3 == 0);
+        new SpanWriter(out, 9).flag("app.cache.hit", operation % 3 == 0);
         if (kind == SPAN_KIND_CLIENT) {
             string(out, 9, "db.system.name", DATABASES[operation % DATABASES.length]);
             string(out, 9, "db.namespace", object);
         }
         if (operation % 2 == 1) {
-            int value = out.begin(9);
-            out.bytes(1, utf8("app.load.ratio"));
-            int any = out.begin(2);
-            out.fixed64(4, 0);
-            out.end(any);
-            out.end(value);
+            new SpanWriter(out, 9).decimal("app.load.ratio", 0);
             ratio = out.size() - 8;
         }
         if (failed) {
@@ -98,16 +92,10 @@ final class LoadTemplate {
     }
 
     private void exception(ProtoWriter out, String object) {
-        int event = out.begin(11);
-        out.fixed64(1, 0);
-        out.bytes(2, utf8("exception"));
-        string(out, 3, "exception.type", "java.io.IOException");
-        string(out, 3, "exception.message", "connection to " + object + " was reset");
-        out.end(event);
-        int status = out.begin(15);
-        out.bytes(2, utf8("upstream failed"));
-        out.varint(3, STATUS_CODE_ERROR);
-        out.end(status);
+        SpanWriter fields = new SpanWriter(out, 9);
+        String message = "connection to " + object + " was reset";
+        fields.exception(0, "java.io.IOException", "message", message);
+        fields.fail("upstream failed");
         byte[] soFar = out.toByteArray();
         eventTime = lastIndexOf(soFar, utf8("exception.type")) - EVENT_TIME_BEFORE_KEY;
     }
@@ -186,34 +174,14 @@ final class LoadTemplate {
 
     /** Writes an attribute; gives where its text begins. */
     static int string(ProtoWriter out, int field, String key, String value) {
-        byte[] text = utf8(value);
-        int attribute = out.begin(field);
-        out.bytes(1, utf8(key));
-        int any = out.begin(2);
-        out.bytes(1, text);
-        out.end(any);
-        out.end(attribute);
-        return out.size() - text.length;
+        new SpanWriter(out, field).text(key, value);
+        return out.size() - utf8(value).length;
     }
 
     /** Writes an attribute; gives where its number begins if that has two bytes. */
-    static int integer(ProtoWriter out, int field, String key, int value) {
-        int attribute = out.begin(field);
-        out.bytes(1, utf8(key));
-        int any = out.begin(2);
-        out.varint(3, value);
-        out.end(any);
-        out.end(attribute);
+    private static int integer(ProtoWriter out, int field, String key, int value) {
+        new SpanWriter(out, field).integer(key, value);
         return out.size() - 2;
-    }
-
-    private static void bool(ProtoWriter out, int field, String key, boolean value) {
-        int attribute = out.begin(field);
-        out.bytes(1, utf8(key));
-        int any = out.begin(2);
-        out.varint(2, value ? 1 : 0);
-        out.end(any);
-        out.end(attribute);
     }
 
     private static int lastIndexOf(byte[] bytes, byte[] part) {

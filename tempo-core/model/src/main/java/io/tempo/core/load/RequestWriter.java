@@ -1,7 +1,6 @@
 package io.tempo.core.load;
 
-import static io.tempo.core.load.LoadTemplate.utf8;
-
+import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.model.BigEndian;
 import io.tempo.core.otlp.ProtoWriter;
 
@@ -17,6 +16,7 @@ abstract class RequestWriter implements RequestSource {
 
     private final long seed;
     private final ProtoWriter out = new ProtoWriter(1 << 14);
+    private final SpanWriter fields = new SpanWriter(out, Span.ATTRIBUTES_FIELD_NUMBER);
     private SplittableRandom random;
     private int spans;
     private int span;
@@ -59,28 +59,19 @@ abstract class RequestWriter implements RequestSource {
      */
     final void beginSpan(long trace, long id, long parent, String name, int kind) {
         span = out.begin(2);
-        int at = out.room(1, 16);
-        BigEndian.putLong(out.array(), at, hash(trace, -2));
-        BigEndian.putLong(out.array(), at + 8, hash(trace, -3));
-        spanId(2, trace, id);
-        if (parent != 0) {
-            spanId(4, trace, parent);
-        }
-        out.bytes(5, utf8(name));
-        out.varint(6, kind);
-    }
-
-    private void spanId(int field, long trace, long id) {
-        int at = out.room(field, 8);
-        BigEndian.putLong(out.array(), at, hash(trace, id));
+        byte[] traceId = new byte[16];
+        BigEndian.putLong(traceId, 0, hash(trace, -2));
+        BigEndian.putLong(traceId, 8, hash(trace, -3));
+        fields.ids(traceId, hash(trace, id), parent == 0 ? 0 : hash(trace, parent))
+                .operation(name, Span.SpanKind.forNumber(kind));
     }
 
     final void attribute(String key, String value) {
-        LoadTemplate.string(out, 9, key, value);
+        fields.text(key, value);
     }
 
     final void attribute(String key, int value) {
-        LoadTemplate.integer(out, 9, key, value);
+        fields.integer(key, value);
     }
 
     /** The attributes of a handled HTTP request: about 400 bytes. */
@@ -99,20 +90,12 @@ abstract class RequestWriter implements RequestSource {
 
     /** Marks the span as failed, with an exception event. */
     final void exception(long timeNanos, String stackTrace) {
-        int event = out.begin(11);
-        out.fixed64(1, timeNanos);
-        out.bytes(2, utf8("exception"));
-        LoadTemplate.string(out, 3, "exception.type", "java.io.IOException");
-        LoadTemplate.string(out, 3, "exception.stacktrace", stackTrace);
-        out.end(event);
-        int status = out.begin(15);
-        out.varint(3, LoadTemplate.STATUS_CODE_ERROR);
-        out.end(status);
+        fields.exception(timeNanos, "java.io.IOException", "stacktrace", stackTrace);
+        fields.fail("");
     }
 
     final void endSpan(long endNanos, long durationNanos) {
-        out.fixed64(7, endNanos - durationNanos);
-        out.fixed64(8, endNanos);
+        fields.times(endNanos - durationNanos, endNanos);
         out.end(span);
         spans++;
     }
