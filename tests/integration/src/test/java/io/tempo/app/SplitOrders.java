@@ -18,6 +18,7 @@ import io.tempo.core.testing.Eventually;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -37,17 +38,23 @@ final class SplitOrders {
     private static final int SOLD_OUT = 400;
     private static final long SECOND = 1_000_000_000;
 
-    private final Random random = new Random(1);
-
-    /** Too early for the searches of other tests, which cover half an hour. */
-    private final long start = Instant.now().getEpochSecond() - 3600;
-
-    private final long end = start + 59;
+    private final Random random;
+    private final long start;
+    private final long end;
     private final List<Span> web = new ArrayList<>();
     private final List<Span> stock = new ArrayList<>();
     private final List<Span> late = new ArrayList<>();
 
+    /** Too early for the searches of other tests, which cover half an hour. */
     SplitOrders() {
+        this(Instant.now().getEpochSecond() - 3600, 1);
+    }
+
+    /** The orders of the minute from {@code start}, and a few in the minutes beside it. */
+    SplitOrders(long start, long seed) {
+        this.random = new Random(seed);
+        this.start = start;
+        this.end = start + 59;
         for (int i = 0; i < VISITS; i++) {
             web.add(root("GET /", start, i, VISITS).build());
         }
@@ -116,19 +123,46 @@ final class SplitOrders {
         assertThat(page(frontend, "requests").path("requests").asInt()).isEqualTo(VISITS + ORDERS);
 
         send(receiver, "stock", late);
-        String spans =
-                "/api/metrics/query?start=%d&end=%d&q=%s"
-                        .formatted(start, end + 1, TestTempo.encode("{ } | count_over_time()"));
-        Eventually.value(
-                "all spans have arrived",
-                () -> frontend.json(spans).at("/series/0/value").asInt(),
-                count -> count == VISITS + 3 * ORDERS);
+        Eventually.passes("all spans have arrived", () -> checkSpans(frontend));
         checkPages(frontend);
         awaitInBlocks(frontend, late);
         checkPages(frontend);
     }
 
-    private void checkPages(TempoClient frontend) throws IOException, InterruptedException {
+    /**
+     * All spans as OTLP requests of about 100 on average. Each late span comes a quarter of the
+     * requests after its trace.
+     */
+    List<byte[]> requests() {
+        int steps = 200;
+        List<byte[]> requests = new ArrayList<>();
+        List<Span> mixed = new ArrayList<>(web);
+        mixed.sort(Comparator.comparingLong(Span::getStartTimeUnixNano));
+        for (int step = 0; step < steps + steps / 4; step++) {
+            requests.add(request("web", share(mixed, step, steps)));
+            requests.add(request("stock", share(stock, step, steps)));
+            requests.add(request("stock", share(late, step - steps / 4, steps)));
+        }
+        return requests;
+    }
+
+    private static List<Span> share(List<Span> spans, int step, int steps) {
+        return spans.subList(
+                spans.size() * Math.clamp(step, 0, steps) / steps,
+                spans.size() * Math.clamp(step + 1, 0, steps) / steps);
+    }
+
+    /** Checks that each span of the minute is counted once. */
+    void checkSpans(TempoClient frontend) throws IOException, InterruptedException {
+        String spans =
+                "/api/metrics/query?start=%d&end=%d&q=%s"
+                        .formatted(start, end + 1, TestTempo.encode("{ } | count_over_time()"));
+        assertThat(frontend.json(spans).at("/series/0/value").asInt())
+                .as("spans")
+                .isEqualTo(VISITS + 3 * ORDERS);
+    }
+
+    void checkPages(TempoClient frontend) throws IOException, InterruptedException {
         int failed = SOLD_OUT + 1;
         JsonNode requests = page(frontend, "requests");
         assertThat(requests.path("requests").asInt()).isEqualTo(VISITS + ORDERS);
@@ -188,16 +222,20 @@ final class SplitOrders {
     private static void send(TempoClient receiver, String service, List<Span> spans)
             throws IOException, InterruptedException {
         for (List<Span> some : Lists.partition(spans, 10_000)) {
-            ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
-            ResourceSpans.Builder resource = request.addResourceSpansBuilder();
-            resource.getResourceBuilder()
-                    .addAttributesBuilder()
-                    .setKey("service.name")
-                    .getValueBuilder()
-                    .setStringValue(service);
-            resource.addScopeSpansBuilder().addAllSpans(some);
-            assertThat(receiver.send(request.build().toByteArray())).isEqualTo(200);
+            assertThat(receiver.send(request(service, some))).isEqualTo(200);
         }
+    }
+
+    private static byte[] request(String service, List<Span> spans) {
+        ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
+        ResourceSpans.Builder resource = request.addResourceSpansBuilder();
+        resource.getResourceBuilder()
+                .addAttributesBuilder()
+                .setKey("service.name")
+                .getValueBuilder()
+                .setStringValue(service);
+        resource.addScopeSpansBuilder().addAllSpans(spans);
+        return request.build().toByteArray();
     }
 
     /** Asks for enough of the last spans to reach each instance or partition. */

@@ -1,0 +1,301 @@
+package io.tempo.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.testing.ChildJvm;
+import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FixedPorts;
+import io.tempo.core.testing.S3TestServer;
+import io.tempo.core.testing.SharedBroker;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+import software.amazon.awssdk.services.s3.model.S3Object;
+
+import java.io.IOException;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Replaces the processes of the previous release one at a time, over a bucket and while 1,000 spans
+ * a second arrive. With {@code -Dupgrade.back=true} it then goes back. A step of {@code
+ * RELEASING.md}.
+ */
+@EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
+@Timeout(1800)
+final class UpgradeTest {
+
+    private static final int INDEX_VERSION = 2;
+    private static final int PAUSE_MILLIS = 90;
+    private static final int CONNECTIONS = 16;
+
+    private final String previousJar = System.getProperty("upgrade.from");
+    private final String newJar = Objects.requireNonNull(System.getProperty("upgrade.to"), "-Dupgrade.to");
+    private final List<Member> members = new ArrayList<>();
+    private final AtomicInteger turn = new AtomicInteger();
+    private final long firstSecond = Instant.now().getEpochSecond() - 7200;
+
+    /** Those whose spans are all acknowledged. */
+    private final List<SplitOrders> sent = new CopyOnWriteArrayList<>();
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    private S3TestServer s3;
+    private String bucket;
+    private volatile boolean sending;
+
+    @BeforeEach
+    void makeBucket() throws IOException {
+        
+        s3 = S3TestServer.shared();
+        bucket = s3.newBucket();
+    }
+
+    @AfterEach
+    void stop() {
+        sending = false;
+        members.forEach(Member::close);
+    }
+
+    @Test
+    void oneProcess() throws Exception {
+        members.add(new Member("all", "single"));
+        upgrade("", members, members.getFirst());
+    }
+
+    @Test
+    void identicalInstances() throws Exception {
+        for (String name : List.of("first", "second", "third")) {
+            members.add(new Member("all", name));
+        }
+        upgrade("peers: {enabled: true, log: bucket}", members, members.getFirst());
+    }
+
+    /** In the order of {@code docs/kafka.md}. */
+    @Test
+    @ResourceLock(SharedBroker.LOCK)
+    void separateComponents() throws Exception {
+        Member frontend = new Member("query-frontend", "query-frontend");
+        Member distributor = new Member("distributor", "distributor");
+        Member scheduler = new Member("backend-scheduler", "backend-scheduler");
+        members.addAll(
+                List.of(
+                        new Member("querier", "querier"),
+                        new Member("block-builder", "block-builder-0"),
+                        new Member("live-store", "live-store-zone-a-0"),
+                        new Member("live-store", "live-store-zone-b-0"),
+                        frontend,
+                        distributor,
+                        scheduler,
+                        new Member("backend-worker", "backend-worker")));
+        String yaml =
+                """
+                ingest: {kafka: {address: "%s", topic: upgrade, auto_create_topic_default_partitions: 2}}
+                block_builder: {instance_id: NAME, consume_cycle_duration: 20s, wal: {path: HOME/builder}}
+                querier: {frontend_worker: {frontend_address: "localhost:%d"}}
+                backend_worker: {backend_scheduler_addr: "localhost:%d", backoff: {max_period: 2s}}
+                """
+                        .formatted(SharedBroker.get().address(), frontend.grpc, scheduler.grpc);
+        upgrade(yaml, List.of(distributor), frontend);
+    }
+
+    private void upgrade(String yaml, List<Member> receivers, Member frontend) throws Exception {
+        for (Member member : members) {
+            member.configure(yaml);
+            member.start(previousJar);
+        }
+        members.forEach(Member::awaitReady);
+        sendMinute(receivers, 0);
+        Eventually.passes("all spans have arrived", () -> checkSpans(frontend));
+        Eventually.value("there is an index", this::indexVersions, all -> !all.isEmpty());
+
+        FutureTask<Void> load = startLoad(receivers);
+        for (Member member : members) {
+            member.replace(newJar);
+            sent.getFirst().checkSpans(frontend.client);
+        }
+        sending = false;
+        // On a busy machine this takes longer than Eventually waits.
+        List<Integer> versions;
+        do {
+            Thread.sleep(2_000);
+            versions = indexVersions();
+            sent.getFirst().checkSpans(frontend.client);
+            sent.getFirst().checkPages(frontend.client);
+            System.out.println("the pages are right with indexes of versions " + versions);
+        } while (!Set.copyOf(versions).equals(Set.of(INDEX_VERSION)));
+        finish(load, frontend);
+        for (SplitOrders orders : sent) {
+            orders.checkPages(frontend.client);
+        }
+
+        if (Boolean.getBoolean("upgrade.back")) {
+            load = startLoad(receivers);
+            for (Member member : members.reversed()) {
+                member.replace(previousJar);
+                sent.getFirst().checkSpans(frontend.client);
+            }
+            finish(load, frontend);
+            System.out.println("went back, to indexes of versions " + indexVersions());
+        }
+    }
+
+    private FutureTask<Void> startLoad(List<Member> receivers) throws InterruptedException {
+        sending = true;
+        FutureTask<Void> load =
+                new FutureTask<>(
+                        () -> {
+                            while (sending) {
+                                sendMinute(receivers, PAUSE_MILLIS);
+                            }
+                            return null;
+                        });
+        Thread.ofPlatform().daemon().start(load);
+        // So that traces are under way, and some of them in a block.
+        Thread.sleep(20_000);
+        return load;
+    }
+
+    private void finish(FutureTask<Void> load, Member frontend) throws Exception {
+        sending = false;
+        load.get();
+        Eventually.passes("all spans have arrived", () -> checkSpans(frontend));
+    }
+
+    private void checkSpans(Member frontend) throws IOException, InterruptedException {
+        for (SplitOrders orders : sent) {
+            orders.checkSpans(frontend.client);
+        }
+    }
+
+    private void sendMinute(List<Member> receivers, int pauseMillis)
+            throws InterruptedException, ExecutionException {
+        SplitOrders orders = new SplitOrders(firstSecond + 180L * sent.size(), sent.size());
+        List<Future<?>> pushes = new ArrayList<>();
+        try (ExecutorService connections = Executors.newFixedThreadPool(CONNECTIONS)) {
+            for (byte[] request : orders.requests()) {
+                pushes.add(connections.submit(() -> push(receivers, request)));
+                Thread.sleep(pauseMillis);
+            }
+        }
+        for (Future<?> push : pushes) {
+            push.get();
+        }
+        sent.add(orders);
+    }
+
+    /** Repeats a request until it is acknowledged, as an exporter behind a load balancer does. */
+    private void push(List<Member> receivers, byte[] request) {
+        Eventually.passes(
+                "a request is acknowledged",
+                () -> {
+                    Member next = receivers.get(turn.getAndIncrement() % receivers.size());
+                    assertThat(next.client.send(request)).isEqualTo(200);
+                });
+    }
+
+    /** Of the indexes of live blocks. */
+    private List<Integer> indexVersions() {
+        List<String> keys =
+                s3.client().listObjectsV2Paginator(list -> list.bucket(bucket)).contents().stream()
+                        .map(S3Object::key)
+                        .toList();
+        return keys.stream()
+                .filter(key -> key.endsWith("/spans.idx"))
+                .filter(key -> keys.contains(key.replace("spans.idx", "meta.json")))
+                .map(key -> s3.client().getObjectAsBytes(get -> get.bucket(bucket).key(key)))
+                .map(index -> index.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN))
+                .map(index -> index.getInt(index.limit() - 8))
+                .toList();
+    }
+
+    /** A process that keeps its ports, its folder and its configuration. */
+    private final class Member {
+        private final String target;
+        private final Path home;
+        private final int http = FixedPorts.next();
+        private final int grpc = FixedPorts.next();
+        private final int otlp = FixedPorts.next();
+        private final TempoClient client = new TempoClient(http, otlp);
+        private ChildJvm process;
+
+        Member(String target, String name) throws IOException {
+            this.target = target;
+            this.home = Files.createDirectories(folder.resolve(name));
+        }
+
+        void configure(String more) throws IOException {
+            String yaml =
+                    """
+                    server: {http_listen_address: localhost, http_listen_port: %d, http_server_write_timeout: 5m,
+                      grpc_listen_address: localhost, grpc_listen_port: %d}
+                    distributor: {receivers: {otlp: {protocols: {http: {endpoint: "localhost:%d"}}}}}
+                    live_store:
+                      ring: {instance_id: NAME, instance_addr: localhost}
+                      wal: {path: HOME/live}
+                      shutdown_marker_dir: HOME/markers
+                      readiness_target_lag: 10s
+                    storage: {trace: {backend: s3, blocklist_poll: 10s, s3: %s}}
+                    %s
+                    %s
+                    """
+                            .formatted(
+                                    http,
+                                    grpc,
+                                    otlp,
+                                    S3TestServer.yaml(s3.port(), bucket),
+                                    SplitOrders.LIMITS,
+                                    more);
+            Files.writeString(
+                    home.resolve("tempo.yaml"),
+                    yaml.replace("NAME", home.getFileName().toString())
+                            .replace("HOME", home.toString()));
+        }
+
+        void start(String jar) {
+            process =
+                    ChildJvm.of(Main.class, "-target=" + target, "-config.file=" + home.resolve("tempo.yaml"))
+                            .classPath(jar)
+                            .options("-Xmx640m")
+                            .start(home.resolve("output.log"));
+        }
+
+        void awaitReady() {
+            client.awaitReady(process);
+        }
+
+        void replace(String jar) {
+            assertThat(process.terminate()).as("exit code of %s", process).isZero();
+            start(jar);
+            awaitReady();
+        }
+
+        void close() {
+            if (process != null) {
+                process.close();
+            }
+            client.close();
+        }
+    }
+}
