@@ -94,9 +94,7 @@ final class BucketBenchmark implements Callable<Integer> {
                 ServerSetup setup =
                         ServerSetup.inBucket(command, folder.resolve("server"), bucket, SETTINGS)) {
             if (settle) {
-                // A server that waits for the scheduler of the last run would look idle.
-                Files.deleteIfExists(folder.resolve("bucket/work.json"));
-                Files.deleteIfExists(folder.resolve("bucket/backend-scheduler.json"));
+                BucketFiles.forgetSchedulers(folder.resolve("bucket"));
                 try (MeasuredServer server = setup.start()) {
                     server.awaitIdle();
                     System.out.printf("settled with %.1f CPU seconds%n", server.stop());

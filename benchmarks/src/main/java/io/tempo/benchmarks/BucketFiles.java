@@ -3,6 +3,8 @@ package io.tempo.benchmarks;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -14,6 +16,12 @@ import java.util.stream.Stream;
 final class BucketFiles {
 
     private BucketFiles() {}
+
+    /** A server that waits for the scheduler of an earlier run would look idle. */
+    static void forgetSchedulers(Path blocks) throws IOException {
+        Files.deleteIfExists(blocks.resolve("work.json"));
+        Files.deleteIfExists(blocks.resolve("backend-scheduler.json"));
+    }
 
     /** Prints the bytes a span of the blocks that no merge has replaced. */
     static void printSizes(Path blocks, long spans) {

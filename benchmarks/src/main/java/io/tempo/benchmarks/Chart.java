@@ -30,7 +30,7 @@ final class Chart implements Callable<Integer> {
 
     private static final int PANEL_WIDTH = 390;
     private static final int PANEL_HEIGHT = 84;
-    private static final int NAME_WIDTH = 100;
+    private static final int NAME_WIDTH = 110;
     private static final int BAR_WIDTH = 190;
 
     /** These have enough contrast with a light and with a dark page. */

@@ -34,6 +34,9 @@ final class LiveIncident implements Callable<Integer> {
     /** Until then all pods have exported the spans of a moment. */
     static final int EXPORT_SECONDS = 10;
 
+    /** Tempo's queries miss a trace that is still growing, for up to 30 seconds and a check. */
+    private static final int HELD_SECONDS = 35;
+
     private static final int QUARTER_SECONDS = 900;
     private static final int HOUR_SECONDS = 3600;
     private static final int REPORT_SECONDS = 300;
@@ -229,12 +232,10 @@ final class LiveIncident implements Callable<Integer> {
                     faults += pages.measure(seconds);
                     report("during the pages", sender);
                 }
-                sender.awaitSent(
-                        end
-                                + EXPORT_SECONDS
-                                + (troubles.backlog ? Marketplace.BACKLOG_SECONDS : 0));
                 List<Figures.Answer> answers = List.of();
                 if (asked.contains(Asked.QUESTIONS)) {
+                    long backlog = troubles.backlog ? Marketplace.BACKLOG_SECONDS : 0;
+                    sender.awaitSent(end + EXPORT_SECONDS + backlog + HELD_SECONDS);
                     System.out.printf(
                             "questions about %d minutes, from %d to %d:%n",
                             (end - start) / 60, start, end);

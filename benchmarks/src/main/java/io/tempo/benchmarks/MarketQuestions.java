@@ -109,7 +109,7 @@ final class MarketQuestions {
                         Sum.SLOW_QUERIES_BY_STATEMENT),
                 sums(
                         "sum of a rare float by zone",
-                        "{ } | sum_over_time(span.cart.total) by"
+                        "{ span.cart.total != nil } | sum_over_time(span.cart.total) by"
                                 + " (resource.cloud.availability_zone)",
                         Sum.CART_TOTAL_BY_ZONE),
                 sums(

@@ -28,11 +28,29 @@ final class SettledIncident implements Callable<Integer> {
                     "    max_duration: 0s\n",
                     "    max_duration: 0s\n    query_backend_after: 1s\n");
 
+    /** With a number of inputs, merges do not wait for the end of their hour. */
+    private static final String MERGING =
+            """
+            backend_scheduler:
+              local_work_path: work
+              provider:
+                compaction:
+                  max_input_blocks: 32
+            """;
+
     @Parameters(paramLabel = "COMMAND", arity = "1..*", description = "the server's, after --")
     private List<String> command = List.of();
 
-    @Option(names = "--folder", required = true, description = "of live, run with --settle")
+    @Option(names = "--folder", required = true, description = "of an earlier run of live")
     private Path folder;
+
+    @Option(
+            names = "--merge",
+            paramLabel = "SECONDS",
+            description =
+                    "first lets the server merge, until it has written no block or index for so"
+                        + " long")
+    private int quietSeconds;
 
     @Option(names = "--warm-up", description = "rounds of the questions, each about 15 seconds")
     private int warmUpRounds = 2;
@@ -78,6 +96,9 @@ final class SettledIncident implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         Run run = Run.read(folder);
         MarketTruth truth = run.replay();
+        if (quietSeconds > 0) {
+            merge();
+        }
         Path home = Files.createTempDirectory(folder, "server");
         List<Figures.Answer> answers;
         try (SlowBucket bucket = new SlowBucket(folder.resolve("bucket"), Duration.ofMillis(20));
@@ -98,5 +119,18 @@ final class SettledIncident implements Callable<Integer> {
             Figures.readOrEmpty(saved.get()).withSettled(answers).write(saved.get());
         }
         return MarketAsker.faults(answers) == 0 ? 0 : 1;
+    }
+
+    private void merge() throws IOException, InterruptedException {
+        Path blocks = folder.resolve("bucket");
+        BucketFiles.forgetSchedulers(blocks);
+        Path home = Files.createTempDirectory(folder, "server");
+        try (SlowBucket bucket = new SlowBucket(blocks, Duration.ZERO);
+                ServerSetup setup = ServerSetup.inBucket(command, home, bucket, MERGING);
+                MeasuredServer server = setup.start()) {
+            double cpu = BucketFiles.awaitQuiet(server, blocks, quietSeconds);
+            System.out.printf("merged with %.0f CPU seconds%n", cpu - server.readyCpuSeconds());
+            server.stop();
+        }
     }
 }
