@@ -37,6 +37,9 @@ final class LiveIncident implements Callable<Integer> {
     /** Tempo's queries miss a trace that is still growing, for up to 30 seconds and a check. */
     private static final int HELD_SECONDS = 35;
 
+    /** A shorter time may have no block written in it. */
+    private static final int MEASURED_SECONDS = 30;
+
     private static final int QUARTER_SECONDS = 900;
     private static final int HOUR_SECONDS = 3600;
     private static final int REPORT_SECONDS = 300;
@@ -269,6 +272,10 @@ final class LiveIncident implements Callable<Integer> {
             report("until minute " + (minute - left * REPORT_SECONDS / 60), sender);
         }
         Usage used = reported.since(before);
+        if (used.seconds() < MEASURED_SECONDS) {
+            System.out.println("ingest alone: not measured, since earlier questions took until now");
+            return new Figures(0, 0, peakMegabytes.getAsLong(), List.of(), List.of());
+        }
         double millions = (spans - spansBefore) / 1e6;
         Figures ingest =
                 new Figures(

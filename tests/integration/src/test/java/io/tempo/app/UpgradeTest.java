@@ -50,7 +50,8 @@ final class UpgradeTest {
     private static final int CONNECTIONS = 16;
 
     private final String previousJar = System.getProperty("upgrade.from");
-    private final String newJar = Objects.requireNonNull(System.getProperty("upgrade.to"), "-Dupgrade.to");
+    private final String newJar =
+            Objects.requireNonNull(System.getProperty("upgrade.to"), "-Dupgrade.to");
     private final List<Member> members = new ArrayList<>();
     private final AtomicInteger turn = new AtomicInteger();
     private final long firstSecond = Instant.now().getEpochSecond() - 7200;
@@ -67,7 +68,7 @@ final class UpgradeTest {
 
     @BeforeEach
     void makeBucket() throws IOException {
-        
+
         s3 = S3TestServer.shared();
         bucket = s3.newBucket();
     }
@@ -134,6 +135,12 @@ final class UpgradeTest {
         for (Member member : members) {
             member.replace(newJar);
             sent.getFirst().checkSpans(frontend.client);
+            // Between versions a page may be refused or partial, but never silently wrong.
+            List<String> refusals = sent.getFirst().refusedPages(frontend.client);
+            System.out.println("refused after " + member.home.getFileName() + ": " + refusals);
+            if (refusals.isEmpty()) {
+                sent.getFirst().checkPages(frontend.client);
+            }
         }
         sending = false;
         // On a busy machine this takes longer than Eventually waits.
@@ -275,7 +282,10 @@ final class UpgradeTest {
 
         void start(String jar) {
             process =
-                    ChildJvm.of(Main.class, "-target=" + target, "-config.file=" + home.resolve("tempo.yaml"))
+                    ChildJvm.of(
+                                    Main.class,
+                                    "-target=" + target,
+                                    "-config.file=" + home.resolve("tempo.yaml"))
                             .classPath(jar)
                             .options("-Xmx640m")
                             .start(home.resolve("output.log"));
