@@ -170,12 +170,13 @@ final class Chart implements Callable<Integer> {
                         "MiB",
                         List.of((double) first.peakMegabytes(), (double) second.peakMegabytes())));
         for (Phase phase : phases(first, second)) {
-            String title = "Query time %s, geometric mean of %d";
+
             panels.add(
                     new Panel(
-                            title.formatted(
-                                    phase.name.replace("settled", "when settled"),
-                                    phase.common().size()),
+                            "Query time %s, geometric mean of %d"
+                                    .formatted(
+                                            phase.name.replace("settled", "when settled"),
+                                            phase.common().size()),
                             "s",
                             phase.means()));
         }

@@ -273,7 +273,8 @@ final class LiveIncident implements Callable<Integer> {
         }
         Usage used = reported.since(before);
         if (used.seconds() < MEASURED_SECONDS) {
-            System.out.println("ingest alone: not measured, since earlier questions took until now");
+            System.out.println(
+                    "ingest alone: not measured, since earlier questions took until now");
             return new Figures(0, 0, peakMegabytes.getAsLong(), List.of(), List.of());
         }
         double millions = (spans - spansBefore) / 1e6;

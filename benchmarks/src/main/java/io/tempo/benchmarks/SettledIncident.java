@@ -49,7 +49,7 @@ final class SettledIncident implements Callable<Integer> {
             paramLabel = "SECONDS",
             description =
                     "first lets the server merge, until it has written no block or index for so"
-                        + " long")
+                            + " long")
     private int quietSeconds;
 
     @Option(names = "--warm-up", description = "rounds of the questions, each about 15 seconds")
