@@ -3,6 +3,7 @@ package io.tempo.benchmarks;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.benchmarks.MarketTruth.Sum;
+import io.tempo.core.load.SpanWriter;
 import io.tempo.core.otlp.ProtoWriter;
 
 import java.util.ArrayList;
@@ -41,11 +42,14 @@ final class Marketplace {
     /** The longest time between the exports of a pod that has fallen behind. */
     static final int BACKLOG_SECONDS = 30;
 
+    /** How many calls of {@link #advance} make a second. */
+    static final int TICKS_PER_SECOND = 10;
+
     /** Its pods of "auth" fall behind in a backlog; those of the other zones fail in an outage. */
     private static final String LATE_ZONE = "zone-2";
 
     private static final int PODS = 30;
-    private static final int TICKS_PER_SECOND = 10;
+
     private static final int EXPORT_TICKS = 50;
     private static final int SPANS_PER_EXPORT = 2_000;
     private static final long MILLISECOND = 1_000_000;
@@ -450,10 +454,11 @@ final class Marketplace {
                 truth.add(Sum.CART_TOTAL_BY_ZONE, pod.zone, start, total);
             }
             if (failsIn.equals(pod.service)) {
+                String type = "*" + failsIn + ".Error";
+                String state = failsIn.equals("ledger") ? "out of balance" : "not available";
                 span.exception(
-                        now,
-                        "*" + failsIn + ".Error",
-                        "shard " + random.nextInt(900) + " is not available");
+                        now, type, "message", "shard " + random.nextInt(900) + " is " + state);
+                truth.add(Sum.EXCEPTIONS_BY_TYPE, type, start, 1);
             }
         }
 
@@ -483,11 +488,12 @@ final class Marketplace {
         private void span(
                 Pod pod, SpanKind kind, String name, long start, Consumer<SpanWriter> fields) {
             int mark = pod.unsent.begin(2);
+            SpanWriter span = new SpanWriter(pod.unsent, Span.ATTRIBUTES_FIELD_NUMBER);
             fields.accept(
-                    new SpanWriter(pod.unsent, Span.ATTRIBUTES_FIELD_NUMBER)
-                            .operation(name, kind, failed)
-                            .times(start, now)
-                            .text("merchant.id", merchant));
+                    span.operation(name, kind).times(start, now).text("merchant.id", merchant));
+            if (failed) {
+                span.fail("");
+            }
             pod.unsent.end(mark);
             pod.unsentSpans++;
             spans++;
