@@ -103,6 +103,7 @@ final class BackendParts {
                 shell.config().backendWorker().backoff(),
                 shell.config().backendSchedulerClient().grpcClientConfig().backoffConfig(),
                 timeToFinish,
-                new OthersLoad());
+                new OthersLoad(),
+                shell.memory().pool().queries()::hasQueries);
     }
 }

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 
 /** Polls a scheduler for jobs and runs them, one at a time. Thread-safe. */
@@ -63,6 +64,7 @@ public final class BackendWorker implements AutoCloseable {
      * @param timeToFinish how long {@link #close} waits for a running job
      * @param others the share of the processors that other work has used since the last call; a
      *     merge waits while it is high
+     * @param hasQueries whether a query runs in this process; a merge then waits longer
      */
     public BackendWorker(
             JobSource jobs,
@@ -73,7 +75,8 @@ public final class BackendWorker implements AutoCloseable {
             BackoffConfig pauses,
             BackoffConfig retries,
             Duration timeToFinish,
-            DoubleSupplier others) {
+            DoubleSupplier others,
+            BooleanSupplier hasQueries) {
         this.jobs = jobs;
         this.name = name;
         this.rewriter = rewriter;
@@ -82,7 +85,7 @@ public final class BackendWorker implements AutoCloseable {
         this.pauses = pauses;
         this.retries = retries;
         this.timeToFinish = timeToFinish;
-        this.priority = new LowPriority(others, this::pause);
+        this.priority = new LowPriority(others, hasQueries, this::pause);
         this.thread = Thread.ofPlatform().daemon().name("backend-worker").unstarted(this::work);
         this.heartbeats =
                 new PeriodicTask(

@@ -1,12 +1,13 @@
 package io.tempo.backend.worker;
 
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.Predicate;
 
 /**
- * Pauses the jobs of a worker while other work, such as a query, needs the processors. A worker
- * pauses at most as long as it has been idle, so jobs cannot pile up. For one thread.
+ * Pauses the jobs of a worker while queries, or a burst of other work, need the processors. A
+ * worker pauses at most as long as it has been idle, so jobs cannot pile up. For one thread.
  */
 final class LowPriority {
 
@@ -19,9 +20,14 @@ final class LowPriority {
     /** A job pauses for up to a second, and one more for so many bytes. */
     private static final long BYTES_PER_SECOND = 4 << 20;
 
+    /** Ingest may never relent, and must not use up the pauses that queries need. */
+    private static final long BURST_NANOS = Duration.ofSeconds(5).toNanos();
+
     private final DoubleSupplier others;
+    private final BooleanSupplier hasQueries;
     private final Predicate<Duration> pause;
     private long creditNanos = MAX_CREDIT_NANOS;
+    private long burstNanos = BURST_NANOS;
     private long jobNanos;
     private long nextCheckNanos = System.nanoTime();
 
@@ -29,15 +35,18 @@ final class LowPriority {
      * Creates the priority of a worker that has been idle.
      *
      * @param others as {@link OthersLoad}
+     * @param hasQueries whether a query runs in this process
      * @param pause waits; true if the worker is stopping
      */
-    LowPriority(DoubleSupplier others, Predicate<Duration> pause) {
+    LowPriority(DoubleSupplier others, BooleanSupplier hasQueries, Predicate<Duration> pause) {
+        this.hasQueries = hasQueries;
         this.others = others;
         this.pause = pause;
     }
 
     void wasIdle(Duration time) {
         creditNanos = Math.min(MAX_CREDIT_NANOS, creditNanos + time.toNanos());
+        burstNanos = BURST_NANOS;
     }
 
     /** Returns what a job on so many bytes calls between its steps. */
@@ -53,7 +62,9 @@ final class LowPriority {
         }
         while (Math.min(creditNanos, jobNanos) > 0
                 && others.getAsDouble() > BUSY
+                && (burstNanos > 0 || hasQueries.getAsBoolean())
                 && !pause.test(STEP)) {
+            burstNanos -= STEP.toNanos();
             creditNanos -= STEP.toNanos();
             jobNanos -= STEP.toNanos();
         }

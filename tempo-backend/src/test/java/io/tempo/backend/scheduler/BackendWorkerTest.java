@@ -56,7 +56,8 @@ class BackendWorkerTest {
                 PAUSES,
                 PAUSES,
                 timeToFinish,
-                this::othersLoad);
+                this::othersLoad,
+                () -> false);
     }
 
     /** A worker merges small blocks anyway after a second; here it waits until it is closed. */

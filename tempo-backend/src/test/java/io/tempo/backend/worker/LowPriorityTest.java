@@ -11,10 +11,12 @@ class LowPriorityTest {
     private static final long HUGE = 1L << 40;
 
     private double load = 0.9;
+    private boolean hasQueries = true;
     private Duration paused = Duration.ZERO;
     private final LowPriority priority =
             new LowPriority(
                     () -> load,
+                    () -> hasQueries,
                     time -> {
                         paused = paused.plus(time);
                         return false;
@@ -32,6 +34,15 @@ class LowPriorityTest {
         assertThat(pauseOfJob(40 << 20)).hasSeconds(11);
         load = 0.3;
         assertThat(pauseOfJob(HUGE)).isZero();
+    }
+
+    @Test
+    void withoutQueriesOnlyABurstMayPass() {
+        hasQueries = false;
+        assertThat(pauseOfJob(HUGE)).hasSeconds(5);
+        assertThat(pauseOfJob(HUGE)).isZero();
+        priority.wasIdle(Duration.ofSeconds(1));
+        assertThat(pauseOfJob(HUGE)).hasSeconds(5);
     }
 
     @Test

@@ -212,13 +212,24 @@ final class UpgradeTest {
         sent.add(orders);
     }
 
-    /** Repeats a request until it is acknowledged, as an exporter behind a load balancer does. */
+    /**
+     * Repeats a request until it is acknowledged, as an exporter behind a load balancer does. The
+     * balancer avoids a process that is not ready: if one stops between storing a request and
+     * answering it, another instance stores the same spans again.
+     */
     private void push(List<Member> receivers, byte[] request) {
         Eventually.passes(
                 "a request is acknowledged",
                 () -> {
                     Member next = receivers.get(turn.getAndIncrement() % receivers.size());
-                    assertThat(next.client.send(request)).isEqualTo(200);
+                    assertThat(next.client.get("/ready").statusCode()).isEqualTo(200);
+                    try {
+                        assertThat(next.client.send(request)).isEqualTo(200);
+                    } catch (IOException | AssertionError e) {
+                        System.out.println(
+                                "a request to " + next.home.getFileName() + " failed: " + e);
+                        throw e;
+                    }
                 });
     }
 
@@ -255,6 +266,7 @@ final class UpgradeTest {
         void configure(String more) throws IOException {
             String yaml =
                     """
+                    shutdown_delay: 5s
                     server: {http_listen_address: localhost, http_listen_port: %d, http_server_write_timeout: 5m,
                       grpc_listen_address: localhost, grpc_listen_port: %d}
                     distributor: {receivers: {otlp: {protocols: {http: {endpoint: "localhost:%d"}}}}}

@@ -142,7 +142,7 @@ public final class QueryMemory {
         return endedQueries;
     }
 
-    synchronized boolean hasQueries() {
+    public synchronized boolean hasQueries() {
         return !running.isEmpty();
     }
 
