@@ -107,7 +107,7 @@ final class Drawing {
                                                         tally,
                                                         tally.members(),
                                                         1,
-                                                        population.weight(stratum.kind()))
+                                                        population.weight(stratum))
                                                 .first(size));
                             }
                         });

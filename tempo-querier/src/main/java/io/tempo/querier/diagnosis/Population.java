@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import com.google.common.collect.Maps;
+import com.google.common.collect.Multimaps;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.census.Census;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -91,9 +93,12 @@ public final class Population {
     /**
      * How many traces of the selection each one stands for, in the strata of errors and in the
      * others.
+     *
+     * @param complete the errors of which all traces were examined
+     * @param hasAll whether all traces were
      */
-    private record Weights(double others, double errors, boolean hasAll) {
-        static final Weights NONE = new Weights(1, 1, true);
+    private record Weights(double others, double errors, Set<Stratum> complete, boolean hasAll) {
+        static final Weights NONE = new Weights(1, 1, Set.of(), true);
     }
 
     private final TraceSource source;
@@ -156,7 +161,8 @@ public final class Population {
         if (!source.isLarge(selection) || selection.relatesSpans()) {
             return scanned();
         }
-        List<StratumMember> found = source.find(selection, COUNTED_TRACES);
+        int limit = Math.clamp(source.maxFound(), EXAMINED_TRACES + 1, COUNTED_TRACES);
+        List<StratumMember> found = source.find(selection, limit);
         if (found.size() <= EXAMINED_TRACES) {
             return new Population(
                     source,
@@ -166,18 +172,21 @@ public final class Population {
                     Weights.NONE,
                     stored);
         }
-        double each = found.size() < COUNTED_TRACES ? 1 : 1 / found.getLast().lot();
+        double each = found.size() < limit ? 1 : 1 / found.getLast().lot();
         List<StratumMember> examined = found.subList(0, EXAMINED_TRACES);
         // Failed traces are examined apart, or a few of them would be missed.
         List<StratumMember> failed = source.withErrors(found, selection);
+        Map<Stratum, List<StratumMember>> rare = rareErrors();
+        Map<TraceId, StratumMember> tested = new HashMap<>();
+        rare.values().forEach(some -> some.forEach(one -> tested.put(one.trace(), one)));
+        List<StratumMember> frequent =
+                failed.stream().filter(one -> !tested.containsKey(one.trace())).toList();
+        frequent.stream().limit(TESTED_MEMBERS).forEach(one -> tested.put(one.trace(), one));
         Census both = new Census(census.plan());
         both.add(censusOf(kind -> kind != Kind.ERROR, examined));
-        both.add(
-                censusOf(
-                        kind -> kind == Kind.ERROR,
-                        failed.stream().limit(TESTED_MEMBERS).toList()));
+        both.add(censusOf(kind -> kind == Kind.ERROR, List.copyOf(tested.values())));
         double others = (double) found.size() / EXAMINED_TRACES;
-        double errors = Math.max(1, (double) failed.size() / TESTED_MEMBERS);
+        double errors = Math.max(1, (double) frequent.size() / TESTED_MEMBERS);
         long healthy =
                 examined.stream().filter(Predicate.not(Set.copyOf(failed)::contains)).count();
         if (errors < others && healthy > 0) {
@@ -189,8 +198,32 @@ public final class Population {
                 selection,
                 both,
                 Basis.FOUND,
-                new Weights(each * others, each * errors, false),
+                new Weights(each * others, each * errors, rare.keySet(), false),
                 stored);
+    }
+
+    /** The matches of each error of which the sample has all traces, as far as these are few. */
+    private Map<Stratum, List<StratumMember>> rareErrors() throws InterruptedException {
+        Sample sample = matches();
+        Map<Stratum, List<StratumMember>> rare = new HashMap<>();
+        int room = EXAMINED_TRACES;
+        for (var error :
+                Multimaps.index(sample.of(Kind.ERROR), one -> one.stratum().errorOnly())
+                        .asMap()
+                        .entrySet()) {
+            List<StratumMember> matching =
+                    error.getValue().stream()
+                            .flatMap(one -> one.members().stream())
+                            .filter(member -> sample.found().containsKey(member.trace()))
+                            .toList();
+            if (!matching.isEmpty()
+                    && matching.size() <= room
+                    && error.getValue().stream().allMatch(Sample.Drawn::isComplete)) {
+                rare.put(error.getKey(), matching);
+                room -= matching.size();
+            }
+        }
+        return rare;
     }
 
     private Census censusOf(Predicate<Kind> kinds, List<StratumMember> traces)
@@ -272,6 +305,12 @@ public final class Population {
     /** How many traces of the selection each trace in a kind of strata stands for. */
     public double weight(Kind kind) {
         return kind == Kind.ERROR ? weights.errors : weights.others;
+    }
+
+    double weight(Stratum stratum) {
+        return stratum.kind() == Kind.ERROR && weights.complete.contains(stratum.errorOnly())
+                ? 1
+                : weight(stratum.kind());
     }
 
     /**

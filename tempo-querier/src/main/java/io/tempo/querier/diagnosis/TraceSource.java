@@ -40,6 +40,9 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
 
     private static final long MAX_EXAMPLE_BYTES = 4 << 20;
 
+    /** A little more than a match without spans counts for in an answer. */
+    private static final long POSITION_BYTES = 500;
+
     /** So much is scanned in a fraction of a second. */
     private static final long SMALL_BYTES = 32 << 20;
 
@@ -68,6 +71,11 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     /** Whether the time of a selection has too much data to join all its split traces. */
     boolean isLarge(Selection range) throws InterruptedException {
         return queries.storedBytes(range.nanos()) > LARGE_FACTOR * smallBytes;
+    }
+
+    /** The largest limit for {@link #find} that the memory allows. */
+    long maxFound() {
+        return queries.maxAnswerBytes() / SEARCHES_PER_REQUEST / POSITION_BYTES;
     }
 
     /** Up to so many traces of a selection that relates no spans, by ascending lot. */

@@ -277,6 +277,29 @@ class StoredCensusProperties {
     }
 
     @Example
+    void anErrorThatHappenedOnceIsListedAmongManyFailuresOfARareQuery() throws Exception {
+        Call coupon = server("web", 1).with("coupon", "spring");
+        SpanSource source =
+                new SpanSource()
+                        .add(NOW, 30_000, server("web", 1))
+                        .add(NOW, 1_000, coupon)
+                        .add(NOW, 1_000, coupon.failing("sold out"));
+        List.of("one", "two", "three").forEach(once -> source.add(NOW, 1, coupon.failing(once)));
+        source.inBlocks(_ -> 0);
+        Selection spring =
+                Selection.of(
+                        "{ span.coupon = `spring` }", RANGE.startSeconds(), RANGE.endSeconds());
+
+        assertThat(source.ask(traces -> ErrorGroups.report(traces, spring, 10)).groups())
+                .extracting(ErrorReport.Group::message, ErrorReport.Group::failed)
+                .containsExactlyInAnyOrder(
+                        tuple("sold out", 1000L),
+                        tuple("one", 1L),
+                        tuple("two", 1L),
+                        tuple("three", 1L));
+    }
+
+    @Example
     void aShortRangeHasAllErrorsOfAQueryThatIsFrequentAtOtherTimes() throws Exception {
         Call tiny = server("tiny", 1);
         SpanSource source = new SpanSource().add(BEFORE, 50_000, tiny).add(NOW, 10, tiny);
