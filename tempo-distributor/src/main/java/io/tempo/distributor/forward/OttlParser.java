@@ -55,6 +55,7 @@ final class OttlParser {
     private final boolean ofEvents;
     private String token;
     private int count;
+    private int open;
 
     private OttlParser(String text, boolean ofEvents) {
         this.tokens = TOKEN.matcher(text);
@@ -78,7 +79,9 @@ final class OttlParser {
     }
 
     private void advance() {
-        if (++count > MAX_TOKENS) {
+        // Each open parenthesis needs another token, and refusing early keeps the stack shallow.
+        open += "(".equals(token) ? 1 : ")".equals(token) ? -1 : 0;
+        if (++count + open > MAX_TOKENS) {
             throw new IllegalArgumentException("more than " + MAX_TOKENS + " words and signs");
         }
         token = tokens.find() ? tokens.group(1) : "";

@@ -97,7 +97,10 @@ public final class ChildJvm implements AutoCloseable {
                             "--sun-misc-unsafe-memory-access=allow"));
             ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                     .filter(option -> option.startsWith("-javaagent:") && option.contains("jacoco"))
-                    .forEach(command::add);
+                    .forEach(
+                            agent ->
+                                    command.addAll(
+                                            List.of(agent, "-XX:+AllowArchivingWithJavaAgent")));
             command.addAll(options);
             command.addAll(List.of("-cp", classPath, mainClass));
             command.addAll(arguments);
