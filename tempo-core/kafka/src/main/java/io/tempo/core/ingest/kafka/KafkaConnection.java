@@ -47,6 +47,7 @@ final class KafkaConnection implements AutoCloseable {
 
         private final Producer<byte[], byte[]> producer;
         private final int batchBytes;
+        private final FirstRecords firstRecords = new FirstRecords();
 
         /** Those that there were when their leaders were last asked. */
         private volatile int partitions;
@@ -59,6 +60,10 @@ final class KafkaConnection implements AutoCloseable {
 
         Producer<byte[], byte[]> producer() {
             return producer;
+        }
+
+        FirstRecords firstRecords() {
+            return firstRecords;
         }
 
         int partitions() {

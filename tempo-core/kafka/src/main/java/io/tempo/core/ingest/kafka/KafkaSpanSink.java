@@ -12,7 +12,9 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TraceGroups;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TimeoutException;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -155,7 +157,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
                         kafka.producerMaxRecordSizeBytes(),
                         packing,
                         (partition, value, parts) ->
-                                send(link, tenant, partition, value, parts, delivery));
+                                send(link, tenant, partition, value, parts, delivery, deadline));
         try {
             attempt(delivery, () -> sendAll(link, tenant, traces, records));
             await(link, delivery, deadline);
@@ -198,8 +200,9 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
             int partition,
             byte[] value,
             SpanLogEncoder.Parts parts,
-            Delivery delivery) {
-        if (delivery.failure() != null) {
+            Delivery delivery,
+            long deadlineNanos) {
+        if (delivery.failure() != null || !awaitTurn(link, partition, delivery, deadlineNanos)) {
             return;
         }
         byte[] key = tenant.value().getBytes(StandardCharsets.UTF_8);
@@ -210,6 +213,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
                     .send(
                             new ProducerRecord<>(kafka.topic(), partition, key, value),
                             (_, failed) -> {
+                                link.firstRecords().answered(partition, failed == null);
                                 if (failed instanceof RecordTooLargeException) {
                                     delivery.tooLarge(
                                             new Delivery.TooLarge(partition, parts, length));
@@ -223,8 +227,23 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
                             });
         } catch (RuntimeException e) {
             // the callback is not called then
+            link.firstRecords().answered(partition, false);
             delivery.answered(e);
         }
+    }
+
+    /** Fails the delivery if it gets no turn. */
+    private static boolean awaitTurn(
+            KafkaConnection.Link link, int partition, Delivery delivery, long deadlineNanos) {
+        try {
+            if (link.firstRecords().awaitTurn(partition, deadlineNanos)) {
+                return true;
+            }
+            delivery.fail(new TimeoutException("partition " + partition + " does not answer"));
+        } catch (InterruptedException e) {
+            delivery.fail(new InterruptException(e));
+        }
+        return false;
     }
 
     /** The traces in order of their partitions; fills in where each partition's begin. */

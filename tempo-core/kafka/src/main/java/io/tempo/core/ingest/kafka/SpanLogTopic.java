@@ -164,9 +164,8 @@ public record SpanLogTopic(Uuid id, int partitions) {
 
     /**
      * Waits until the leaders of the partitions answer. A topic that was just made is known before
-     * its leaders take records; of several batches of an idempotent producer the first may be
-     * refused by then and the second taken, and the first stays out of order until its time is up.
-     * Partitions that have lost all their brokers have no leader, and are not waited for.
+     * its leaders take records. Partitions that have lost all their brokers have no leader, and are
+     * not waited for.
      *
      * @throws ExecutionException also if there is no leader at all
      */
