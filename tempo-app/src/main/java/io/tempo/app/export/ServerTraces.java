@@ -8,11 +8,8 @@ import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.TimeRange;
 import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.otlp.OtlpColumnAppender;
-import io.tempo.core.otlp.OtlpException;
-import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.TraceByIDResponse;
 
@@ -179,13 +176,7 @@ final class ServerTraces implements ExportSource {
         if (answer.trace.getStatus() == PartialStatus.PARTIAL) {
             warnings.accept("trace " + answer.id + " is incomplete: " + answer.trace.getMessage());
         }
-        SpanColumns columns = columns(answer.trace.getTrace().toByteArray());
+        SpanColumns columns = OtlpColumnAppender.columnsOf(answer.trace.getTrace().toByteArray());
         output.write(columns, TraceLayout.of(columns));
-    }
-
-    private static SpanColumns columns(byte[] trace) throws OtlpException {
-        SpanColumnsBuilder builder = new SpanColumnsBuilder();
-        new OtlpColumnAppender(builder, 0).appendAll(OtlpScanner.scan(trace));
-        return builder.columns();
     }
 }

@@ -20,11 +20,11 @@ record Operation(String service, String name, String peer, boolean isEdge) {
                 services.apply(service), name, isEdge ? services.apply(peer) : peer, isEdge);
     }
 
-    /** Such as "cart GET /cart" or "payment POST to bank:443". */
     boolean isOf(Stratum stratum) {
         return service.equals(stratum.service()) && name.equals(stratum.operation());
     }
 
+    /** Such as "cart GET /cart" or "payment POST to bank:443". */
     String text() {
         return (service + " " + name).strip() + (peer.isEmpty() ? "" : " to " + peer);
     }

@@ -85,11 +85,6 @@ public final class CensusTask implements Task.OfTables<Answer.Counts> {
                 .isPresent();
     }
 
-    @Override
-    public Class<Answer.Counts> answerType() {
-        return Answer.Counts.class;
-    }
-
     /** The steps begin with the window, so a result would serve no later request. */
     @Override
     public boolean isCacheable() {
@@ -148,11 +143,6 @@ public final class CensusTask implements Task.OfTables<Answer.Counts> {
             @Override
             public boolean needsAttributes() {
                 return filter.filter(MatchingTraces::readsAllAttributes).isPresent();
-            }
-
-            @Override
-            public boolean isDone() {
-                return false;
             }
 
             @Override

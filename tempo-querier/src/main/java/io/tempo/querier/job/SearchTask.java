@@ -270,11 +270,6 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     @Override
-    public Class<Answer.Traces> answerType() {
-        return Answer.Traces.class;
-    }
-
-    @Override
     public Object key() {
         return List.of("search", question, limits.traces(), limits.spansPerSpanSet(), after, ids, positionsFrom);
     }
@@ -333,11 +328,6 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
             @Override
             public boolean isPast(long endNanos) {
                 return !top.mayGainFrom(endNanos);
-            }
-
-            @Override
-            public boolean isDone() {
-                return false;
             }
 
             @Override

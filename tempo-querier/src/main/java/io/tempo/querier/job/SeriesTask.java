@@ -114,11 +114,6 @@ public boolean isOfSubset() { return subset < 1; }
     }
 
     @Override
-    public Class<Answer.Series> answerType() {
-        return Answer.Series.class;
-    }
-
-    @Override
     public Object key() {
         MetricsRequest request = plan.request();
         long step = request.instant() ? 0 : request.axis().stepNanos();
@@ -193,11 +188,6 @@ private void add(TraceTable table, SearchStats stats) {
             @Override
             public boolean dependsOnParts() {
                 return plan.isApproximate();
-            }
-
-            @Override
-            public boolean isDone() {
-                return false;
             }
 
             @Override

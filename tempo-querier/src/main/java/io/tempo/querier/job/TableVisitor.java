@@ -62,7 +62,9 @@ default void visit(FlatScan scan, BlockMeta block, Supplier<FlatComparison.Copie
     }
 
     /** Whether no further table can change the answer. */
-    boolean isDone();
+    default boolean isDone() {
+        return false;
+    }
 
     /** What was found. */
     A answer();

@@ -56,11 +56,6 @@ public record TagNamesTask(
     }
 
     @Override
-    public Class<Answer.Names> answerType() {
-        return Answer.Names.class;
-    }
-
-    @Override
     public Object key() {
         return List.of("names", scopes, filter.text(), limitPerScope, maxBytes);
     }

@@ -66,11 +66,6 @@ public record TagValuesTask(
     }
 
     @Override
-    public Class<Answer.Values> answerType() {
-        return Answer.Values.class;
-    }
-
-    @Override
     public Object key() {
         return List.of("values", field.text(), filter.text(), limit, maxBytes);
     }

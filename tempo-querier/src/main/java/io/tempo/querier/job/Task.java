@@ -21,16 +21,11 @@ import java.util.Optional;
  */
 public sealed interface Task<A extends Answer> {
 
-    /** The type of the answer to this task. */
-    Class<A> answerType();
-
-    /**
-     * The answer in the result of a job with this task.
-     *
-     * @throws ClassCastException if it is the result of another kind of task
-     */
+    /** The answer in the result of a job with this task. */
+    // A job's result has the answer of its own task.
+    @SuppressWarnings("unchecked")
     default A answerOf(JobResult result) {
-        return answerType().cast(result.answer());
+        return (A) result.answer();
     }
 
     /** A question that is answered by looking at whole tables. */
@@ -97,11 +92,6 @@ public sealed interface Task<A extends Answer> {
         public FindTraces {
             ids = List.copyOf(ids);
         }
-
-        @Override
-        public Class<Answer.Places> answerType() {
-            return Answer.Places.class;
-        }
     }
 
     /**
@@ -114,13 +104,7 @@ public sealed interface Task<A extends Answer> {
      * @param maxBytes how large the spans may be together, encoded; one always comes
      */
     record ReadTrace(TraceId id, SpanFilter filter, Span begin, long maxBytes)
-            implements OfTraces<Answer.Spans> {
-
-        @Override
-        public Class<Answer.Spans> answerType() {
-            return Answer.Spans.class;
-        }
-    }
+            implements OfTraces<Answer.Spans> {}
 
     /**
      * Reads the outline of a trace, the oldest spans first, in as many answers as it takes.
@@ -130,13 +114,7 @@ public sealed interface Task<A extends Answer> {
      * @param maxBytes how large the answer may be, encoded; one span always comes
      */
     record ReadOutline(TraceId id, SpanFilter filter, SpanPlace begin, long maxBytes)
-            implements OfTraces<Answer.Outline> {
-
-        @Override
-        public Class<Answer.Outline> answerType() {
-            return Answer.Outline.class;
-        }
-    }
+            implements OfTraces<Answer.Outline> {}
 
     /** A step in finding or joining split traces. */
     sealed interface OfParts<A extends Answer> extends Task<A> {
@@ -165,31 +143,14 @@ public sealed interface Task<A extends Answer> {
             return "split traces have over %d parts, more than fit in memory, and were judged part by part: ask for a shorter time range"
                     .formatted(maxParts);
         }
-
-        @Override
-        public Class<Answer.Ids> answerType() {
-            return Answer.Ids.class;
-        }
     }
 
     /** Asks a live-store for the times of its spans, and perhaps for the ids of its traces. */
-    record ListRecent(boolean withIds) implements OfParts<Answer.Ids> {
-
-        @Override
-        public Class<Answer.Ids> answerType() {
-            return Answer.Ids.class;
-        }
-    }
+    record ListRecent(boolean withIds) implements OfParts<Answer.Ids> {}
 
     /**
      * Asks a live-store for all its spans of some traces. If these are too many, the answer has
      * none, and a {@code next}.
      */
-    record ReadRecent(TraceIds ids) implements OfParts<Answer.Spans> {
-
-        @Override
-        public Class<Answer.Spans> answerType() {
-            return Answer.Spans.class;
-        }
-    }
+    record ReadRecent(TraceIds ids) implements OfParts<Answer.Spans> {}
 }

@@ -4,12 +4,9 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.OtlpException;
-import io.tempo.core.otlp.OtlpScanner;
-import io.tempo.core.otlp.SpanBatch;
 
 /** Turns traces that were put together into columns, so that queries can be asked of them. */
 public final class TraceColumns {
@@ -19,7 +16,7 @@ public final class TraceColumns {
     /** A trace as columns, its spans in the order of the trace. */
     public static SpanColumns of(TracesData trace) {
         try {
-            return of(trace.toByteArray());
+            return OtlpColumnAppender.columnsOf(trace.toByteArray());
         } catch (OtlpException e) {
             throw new IllegalStateException("a trace that was just encoded is malformed", e);
         }
@@ -31,20 +28,9 @@ public final class TraceColumns {
      * @throws OtlpException if it is malformed
      */
     public static TraceDetails detailsOf(byte[] trace) throws OtlpException {
-        SpanTable table = new SpanTable(of(trace));
+        SpanTable table = new SpanTable(OtlpColumnAppender.columnsOf(trace));
         return table.traceCount() == 0
                 ? TraceDetails.NONE
                 : TraceDetails.of(table, 0, DetailsHint.CAUSE);
-    }
-
-    private static SpanColumns of(byte[] bytes) throws OtlpException {
-        SpanColumnsBuilder builder = new SpanColumnsBuilder();
-        OtlpColumnAppender appender = new OtlpColumnAppender(builder, 0);
-        SpanBatch batch = OtlpScanner.scan(bytes, 0, bytes.length);
-        appender.begin(batch);
-        for (int span = 0; span < batch.spanCount(); span++) {
-            appender.append(span);
-        }
-        return builder.columns();
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.core.otlp;
 
+import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.model.BigEndian;
 import io.tempo.core.model.LittleEndian;
@@ -42,6 +43,18 @@ public final class OtlpColumnAppender {
                 new AttributeDecoder(
                         builder, maxAttributeBytes > 0 ? maxAttributeBytes : Integer.MAX_VALUE);
         pending = new PendingAttributes(builder);
+    }
+
+    /**
+     * The spans of a request or a trace in OTLP protobuf, with nothing cut. Messages that follow
+     * each other are one message.
+     *
+     * @throws OtlpException if it is malformed
+     */
+    public static SpanColumns columnsOf(byte[] otlp) throws OtlpException {
+        SpanColumnsBuilder builder = new SpanColumnsBuilder();
+        new OtlpColumnAppender(builder, 0).appendAll(OtlpScanner.scan(otlp));
+        return builder.columns();
     }
 
     /** Begins with a request; {@link #append} is about its spans from now on. */

@@ -1,14 +1,12 @@
 package io.tempo.core.block;
 
 import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.otlp.OtlpColumnAppender;
-import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ParquetFile;
@@ -65,7 +63,6 @@ public final class TraceCopies {
     public static List<TraceTable> tables(BlockReader block, TraceIds traces, ReadGate gate)
             throws IOException {
         ParquetFile file = block.file();
-        // Messages of protobuf that follow each other are one message.
         ByteArrayOutputStream otlp = new ByteArrayOutputStream();
         TraceIds.Builder unknown = new TraceIds.Builder();
         for (TraceId trace : traces.stream().toList()) {
@@ -93,10 +90,7 @@ public final class TraceCopies {
         }
         if (otlp.size() > 0) {
             gate.beforeDecode(2L * otlp.size());
-            SpanColumnsBuilder columns = new SpanColumnsBuilder();
-            new OtlpColumnAppender(columns, 0)
-                    .appendAll(OtlpScanner.scan(otlp.toByteArray(), 0, otlp.size()));
-            tables.add(new SpanTable(columns.columns()));
+            tables.add(new SpanTable(OtlpColumnAppender.columnsOf(otlp.toByteArray())));
         }
         return tables;
     }

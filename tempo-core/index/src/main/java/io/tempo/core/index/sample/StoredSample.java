@@ -2,7 +2,6 @@ package io.tempo.core.index.sample;
 
 import io.tempo.core.census.Census;
 import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.index.file.PageInput;
@@ -12,7 +11,6 @@ import io.tempo.core.index.file.Weighed;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.otlp.OtlpColumnAppender;
-import io.tempo.core.otlp.OtlpScanner;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -147,26 +145,18 @@ public final class StoredSample implements Weighed {
                             <= BYTES_WORTH_A_READ);
             fetched.addAll(index.fetch(SamplePart.DIRECTORY, run));
         }
-        return () -> {
-            SpanColumnsBuilder columns = new SpanColumnsBuilder();
-            OtlpColumnAppender appender = new OtlpColumnAppender(columns, 0);
-            for (int i = 0; i < fetched.size(); i++) {
-                append(index, fetched.get(i), wanted.get(i), appender);
-            }
-            return columns.columns();
-        };
+        return () -> decode(index, fetched, wanted);
     }
 
-    private static void append(
-            IndexFile index, StoredPage page, List<Copy> copies, OtlpColumnAppender appender)
+    private static SpanColumns decode(IndexFile index, List<StoredPage> pages, List<List<Copy>> copies)
             throws IOException {
         try {
-            byte[] content = page.content();
-            ByteArrayOutputStream traces =
-                    new ByteArrayOutputStream(copies.stream().mapToInt(Copy::length).sum());
-            // Messages of protobuf that follow each other are one message.
-            copies.forEach(copy -> traces.write(content, copy.offset, copy.length));
-            appender.appendAll(OtlpScanner.scan(traces.toByteArray(), 0, traces.size()));
+            ByteArrayOutputStream traces = new ByteArrayOutputStream(copies.stream().flatMap(List::stream).mapToInt(Copy::length).sum());
+            for (int i = 0; i < pages.size(); i++) {
+                byte[] content = pages.get(i).content();
+                copies.get(i).forEach(copy -> traces.write(content, copy.offset, copy.length));
+            }
+            return OtlpColumnAppender.columnsOf(traces.toByteArray());
         } catch (IOException e) {
             throw index.damaged(SamplePart.DIRECTORY, 0, e.getMessage());
         }
