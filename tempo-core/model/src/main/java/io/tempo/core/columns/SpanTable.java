@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -44,9 +45,13 @@ public final class SpanTable implements TraceTable {
             new EnumMap<>(AttributeScope.class);
     private final Map<AttributeScope, AttributeIndex> indexes = new EnumMap<>(AttributeScope.class);
     private final Map<String, Boolean> known = new HashMap<>();
+    private final Map<Class<?>, Object> derived = new HashMap<>();
     private int[] spanResource;
     private int[] spanScope;
-    private int[] arrivalOrder;
+    
+    /** By ordinal of the columns: the row of a span plus one; 0 if it repeats another. */
+    private int[] spanRows;
+
     private int[] spanEventStart;
     private int[] spanLinkStart;
 
@@ -163,6 +168,22 @@ public final class SpanTable implements TraceTable {
             texts.put(field, column);
         }
         return column;
+    }
+
+    @Override
+    public boolean isShared() {
+        return true;
+    }
+
+    @Override
+    public synchronized <T> T derived(Class<T> type, Supplier<T> compute) {
+        // One value may need another, which computeIfAbsent does not allow.
+        Object value = derived.get(type);
+        if (value == null) {
+            value = compute.get();
+            derived.put(type, value);
+        }
+        return type.cast(value);
     }
 
     @Override
@@ -341,7 +362,9 @@ public final class SpanTable implements TraceTable {
     }
 
     private AttributeColumn loadAttribute(AttributeScope scope, int key) {
-        AttributeColumn column = scope == AttributeScope.SPAN ? pick(c.spanAttributes, key, layout.spans, arrivalOrder()) : pick(attributesOf(scope), key, owners(scope));
+        AttributeColumn column = scope == AttributeScope.SPAN && hasAllSpans()
+                        ? pickOfAllSpans(key)
+                        : pick(attributesOf(scope), key, owners(scope));
         if (isServiceName(scope, key)) {
             nameServices(column);
         }
@@ -363,33 +386,52 @@ public final class SpanTable implements TraceTable {
         }
     }
 
-    /** The rows of the spans by ascending ordinal, in which order their attributes lie in memory. */
-    private int[] arrivalOrder() {
-        if (arrivalOrder == null) {
-            int[] rows = new int[c.spanCount];
+    private boolean hasAllSpans() {
+        return layout.spanCount + layout.duplicateSpans == c.spanCount;
+    }
+
+    /** As {@link #pick}, in one pass over the keys, which is faster than a loop for each span. */
+    private AttributeColumn pickOfAllSpans(int key) {
+        if (spanRows == null) {
+            spanRows = new int[c.spanCount];
             for (int row = 0; row < layout.spanCount; row++) {
-                rows[layout.spans[row]] = row + 1;
-            }
-            arrivalOrder = new int[layout.spanCount];
-            for (int span = 0, next = 0; span < rows.length; span++) {
-                if (rows[span] > 0) {
-                    arrivalOrder[next++] = rows[span] - 1;
-                }
+                spanRows[layout.spans[row]] = row + 1;
             }
         }
-        return arrivalOrder;
+        AttributeColumns a = c.spanAttributes;
+        int[] keys = a.key();
+        int[] start = a.start();
+        int entries = start[c.spanCount];
+        byte[] types = new byte[layout.spanCount];
+        long[] values = new long[layout.spanCount];
+        int span = 0;
+        for (int e = next(keys, key, 0, entries); e < entries; e = next(keys, key, e + 1, entries)) {
+            while (start[span + 1] <= e) {
+                span++;
+            }
+            int row = spanRows[span] - 1;
+            if (row >= 0) {
+                types[row] = a.type()[e];
+                values[row] = a.value()[e];
+            }
+        }
+        return new AttributeColumn(types, values, c.strings, c.elements);
     }
 
+    private static int next(int[] keys, int key, int from, int to) {
+        for (int e = from; e < to; e++) {
+            if (keys[e] == key) {
+                return e;
+            }
+        }
+        return to;
+    }
+
+    /** The last value of a key for each owner. */
     private AttributeColumn pick(AttributeColumns a, int key, int[] owners) {
-        return pick(a, key, owners, IntStream.range(0, owners.length).toArray());
-    }
-
-    /** The last value of a key for each owner; {@code order} has all rows. */
-    private AttributeColumn pick(AttributeColumns a, int key, int[] owners, int[] order) {
-        int count = order.length;
-        byte[] types = new byte[count];
-        long[] values = new long[count];
-        for (int i : order) {
+        byte[] types = new byte[owners.length];
+        long[] values = new long[owners.length];
+        for (int i = 0; i < owners.length; i++) {
             int owner = owners[i];
             int from = a.start()[owner];
             for (int e = a.start()[owner + 1] - 1; e >= from; e--) {
@@ -413,7 +455,13 @@ public final class SpanTable implements TraceTable {
         long[] seen = new long[(c.strings.size() + 63) >>> 6];
         Map<String, Integer> found = new LinkedHashMap<>();
         switch (scope) {
-            case SPAN -> collect(a, layout.spans, layout.spanCount, seen, found);
+            case SPAN -> {
+                if (hasAllSpans()) {
+                    collectEntries(a, 0, a.start()[c.spanCount], seen, found);
+                } else {
+                    collect(a, layout.spans, layout.spanCount, seen, found);
+                }
+            }
             case EVENT -> collect(a, events(), events().length, seen, found);
             case LINK -> collect(a, links(), links().length, seen, found);
             case RESOURCE -> {
@@ -434,13 +482,17 @@ public final class SpanTable implements TraceTable {
     private void collect(
             AttributeColumns a, int[] owners, int count, long[] seen, Map<String, Integer> found) {
         for (int i = 0; i < count; i++) {
-            int to = a.start()[owners[i] + 1];
-            for (int e = a.start()[owners[i]]; e < to; e++) {
-                int key = a.key()[e];
-                if ((seen[key >>> 6] & 1L << key) == 0) {
-                    seen[key >>> 6] |= 1L << key;
-                    found.put(c.strings.text(key), key);
-                }
+            collectEntries(a, a.start()[owners[i]], a.start()[owners[i] + 1], seen, found);
+        }
+    }
+
+    private void collectEntries(
+            AttributeColumns a, int from, int to, long[] seen, Map<String, Integer> found) {
+        for (int e = from; e < to; e++) {
+            int key = a.key()[e];
+            if ((seen[key >>> 6] & 1L << key) == 0) {
+                seen[key >>> 6] |= 1L << key;
+                found.put(c.strings.text(key), key);
             }
         }
     }

@@ -59,8 +59,14 @@ public interface TraceTable {
     /** A column of text or raw bytes; its owners are what the field says. */
     StringColumn strings(StringField field);
 
+    /** Whether several threads may use the table at a time. */
+    default boolean isShared() {
+        return false;
+    }
+
     /**
-     * Something that follows from the table alone. A table for one thread may keep the first one of a type, like a column that it has read.
+     * Something that follows from the table alone. The table may keep the first one of a type, like
+     * a column that it has read, so it must be thread-safe if the table {@link #isShared}.
      */
     default <T> T derived(Class<T> type, Supplier<T> compute) {
         return compute.get();

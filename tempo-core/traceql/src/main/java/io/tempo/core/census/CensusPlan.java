@@ -78,7 +78,9 @@ public record CensusPlan(
 
     /** The step of a second; the first or last one if it is outside of the range. */
     public long stepOf(long second) {
-        return Math.clamp((second - startSecond) / stepSeconds, 0, steps() - 1);
+        long offset = Math.clamp(second - startSecond, 0, Math.max(0, endSecond - startSecond - 1));
+        // A stored census asks this for each span, and a division takes longer than the count.
+        return stepSeconds == 1 ? offset : offset / stepSeconds;
     }
 
     int membersOf(Stratum.Kind kind) {
