@@ -31,7 +31,10 @@ import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttribute;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.http.ExecutableHttpRequest;
+import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.regions.Region;
@@ -43,6 +46,7 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.S3Configuration;
 
 import java.io.IOException;
+import java.net.Proxy;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -68,7 +72,6 @@ final class S3Connection {
 
     /**
      * @param regions listens to refusals
-     * @param silence how long a server may send nothing
      * @throws IOException if something in the configuration is not as it should be
      */
     static S3Client open(
@@ -77,10 +80,10 @@ final class S3Connection {
             S3Endpoint endpoint,
             RequestMetrics metrics,
             S3Regions regions,
-            Duration silence)
+            S3ObjectStore.Tuning tuning)
             throws IOException {
         AwsCredentialsProvider credentials = credentials(key, config);
-        SdkHttpClient http = http(key, config, silence);
+        SdkHttpClient http = http(key, config, tuning);
         try {
             Optional<String> region = endpoint.region().or(S3Connection::regionOfEnvironment);
             S3ClientBuilder builder =
@@ -113,16 +116,16 @@ final class S3Connection {
         }
     }
 
-    private static SdkHttpClient http(String key, S3Config config, Duration silence)
+    private static SdkHttpClient http(String key, S3Config config, S3ObjectStore.Tuning tuning)
             throws IOException {
         Apache5HttpClient.Builder builder =
                 Apache5HttpClient.builder()
                         .maxConnections(MAX_CONNECTIONS)
                         .connectionTimeout(CONNECT_TIMEOUT)
                         .connectionAcquisitionTimeout(ACQUIRE_TIMEOUT)
-                        .socketTimeout(silence)
+                        .socketTimeout(tuning.silence())
                         .tcpKeepAlive(true);
-        HttpProxies proxies = HttpProxies.ofEnvironment(System.getenv());
+        HttpProxies proxies = tuning.proxies();
         if (proxies.hasProxy(!config.insecure())) {
             goThrough(proxies, builder);
         }
@@ -132,7 +135,7 @@ final class S3Connection {
                 builder.tlsSocketStrategy(strategy(tls));
             }
         }
-        return builder.build();
+        return new ProxyHeaders(builder.build(), proxies);
     }
 
     /** The SDK itself reads only {@code HTTP_PROXY}, and no ranges in {@code NO_PROXY}. */
@@ -201,6 +204,37 @@ final class S3Connection {
                     .map(Region::id);
         } catch (SdkClientException none) {
             return Optional.empty();
+        }
+    }
+
+    /** Adds headers, after the signing, to requests that go through a proxy without TLS. */
+    private record ProxyHeaders(SdkHttpClient client, HttpProxies proxies)
+            implements SdkHttpClient {
+
+        @Override
+        public ExecutableHttpRequest prepareRequest(HttpExecuteRequest call) {
+            SdkHttpRequest request = call.httpRequest();
+            if (!request.protocol().equals("http")
+                    || !proxies.hasProxy(false)
+                    || proxies.select(request.getUri()).contains(Proxy.NO_PROXY)) {
+                return client.prepareRequest(call);
+            }
+            // Otherwise the client asks for an upgrade to TLS, which some servers refuse.
+            SdkHttpRequest.Builder proxied =
+                    request.toBuilder().putHeader("Connection", "keep-alive");
+            // The client would wait for a 407, and then cannot send a large body again.
+            proxies.plainAuthorization()
+                    .ifPresent(login -> proxied.putHeader("Proxy-Authorization", login));
+            return client.prepareRequest(
+                    HttpExecuteRequest.builder()
+                            .request(proxied.build())
+                            .contentStreamProvider(call.contentStreamProvider().orElse(null))
+                            .build());
+        }
+
+        @Override
+        public void close() {
+            client.close();
         }
     }
 

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.S3Config;
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.bucket.Bucket;
 import io.tempo.core.storage.bucket.BucketSettings;
 import io.tempo.core.storage.bucket.BucketStore;
@@ -37,12 +38,13 @@ public final class S3ObjectStore extends BucketStore {
      * @param largestCopy bytes of the largest object that the server copies at once
      * @param silence how long the server may send nothing before the request counts as failed
      */
-    record Tuning(PartSizes parts, long largestCopy, Duration silence) {
+    record Tuning(PartSizes parts, long largestCopy, Duration silence, HttpProxies proxies) {
 
         private static final long FIVE_GIB = 5L << 30;
 
         static Tuning of(S3Config config) {
-            return new Tuning(PartSizes.of(config.partSize()), FIVE_GIB, Bucket.SILENCE);
+            HttpProxies proxies = HttpProxies.ofEnvironment(System.getenv());
+            return new Tuning(PartSizes.of(config.partSize()), FIVE_GIB, Bucket.SILENCE, proxies);
         }
     }
 
@@ -77,9 +79,10 @@ public final class S3ObjectStore extends BucketStore {
     public static void check(String key, S3Config config) throws IOException {
         S3Endpoint endpoint = S3Endpoint.of(key, config);
         new RequestHeaders(key, config);
-        settings(key, config, Tuning.of(config));
+        Tuning tuning = Tuning.of(config);
+        settings(key, config, tuning);
         RequestMetrics metrics = new RequestMetrics(new SimpleMeterRegistry());
-        S3Connection.open(key, config, endpoint, metrics, new S3Regions(), Bucket.SILENCE).close();
+        S3Connection.open(key, config, endpoint, metrics, new S3Regions(), tuning).close();
     }
 
     /**
@@ -98,8 +101,7 @@ public final class S3ObjectStore extends BucketStore {
         RequestHeaders headers = new RequestHeaders(key, config);
         BucketSettings settings = settings(key, config, tuning);
         S3Regions regions = new S3Regions();
-        S3Client client =
-                S3Connection.open(key, config, endpoint, metrics, regions, tuning.silence());
+        S3Client client = S3Connection.open(key, config, endpoint, metrics, regions, tuning);
         S3Bucket bucket = new S3Bucket(client, config.bucket(), endpoint.shown(), headers);
         S3ObjectStore store = new S3ObjectStore(bucket, settings, metrics);
         Optional<String> region;

@@ -4,11 +4,13 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.S3Config;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.bucket.PartSizes;
 import io.tempo.core.testing.S3TestServer;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 
 /** Stores over an empty bucket of the test server. */
 final class TestBucket {
@@ -48,11 +50,16 @@ final class TestBucket {
                         "retry_backoff_initial: 1ms",
                         "retry_backoff_max: 5ms",
                         String.join(", ", more));
-        S3Config config = config(yaml);
+        return open(config(yaml), silence, metrics, HttpProxies.ofEnvironment(Map.of()));
+    }
+
+    static S3ObjectStore open(
+            S3Config config, Duration silence, MeterRegistry metrics, HttpProxies proxies)
+            throws IOException {
         return S3ObjectStore.open(
                 "storage.trace.s3",
                 config,
                 metrics,
-                new S3ObjectStore.Tuning(new PartSizes(PART), LARGEST_COPY, silence));
+                new S3ObjectStore.Tuning(new PartSizes(PART), LARGEST_COPY, silence, proxies));
     }
 }
