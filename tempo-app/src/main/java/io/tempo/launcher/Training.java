@@ -24,8 +24,9 @@ final class Training {
     private static final String USAGE =
             """
             Usage: tempo train
-            Runs a server under load for some seconds, and leaves a start-up cache beside the jar.
-            With it, servers and commands start in half the time. Run it again after an upgrade.\
+            Runs a server under load, which can take a few minutes, and leaves a start-up cache
+            beside the jar. With it, servers and commands start in half the time. Run it again
+            after an upgrade.\
             """;
 
     /** Far more than any step takes. */
@@ -61,7 +62,7 @@ final class Training {
             if (!Files.isWritable(cache.jar().getParent())) {
                 throw new IOException("the folder " + cache.jar().getParent() + " is not writable");
             }
-            System.out.println("running a server under load, which takes up to a minute");
+            System.out.println("running a server under load, which can take a few minutes");
             Path folder = Files.createTempDirectory("tempo-train");
             new Training(cache, options.withDefaults(List.of()), folder).train();
             delete(folder); // after a failure it has the output
