@@ -26,20 +26,4 @@ public interface TenantPolicy {
         /** No limits. */
         public static final Limits NONE = new Limits(0, 0, 0);
     }
-
-    /** The same for all tenants. */
-    static TenantPolicy of(Limits limits, List<DedicatedColumn> dedicatedColumns) {
-        List<DedicatedColumn> columns = List.copyOf(dedicatedColumns);
-        return new TenantPolicy() {
-            @Override
-            public Limits limits(TenantId tenant) {
-                return limits;
-            }
-
-            @Override
-            public List<DedicatedColumn> dedicatedColumns(TenantId tenant) {
-                return columns;
-            }
-        };
-    }
 }

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
-import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentPart;
@@ -169,7 +168,7 @@ class KillTest {
             store =
                     new LiveStore(
                             settings,
-                            TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
+                            FixedPolicy.NO_LIMITS,
                             new LiveStore.Backend(backend, list),
                             Clock.systemUTC(),
                             registry);

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockVersion;
-import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.ingest.IngestBackpressureException;
@@ -67,7 +66,7 @@ public final class LiveStoreKit implements AutoCloseable {
     final Path directory;
     SimpleMeterRegistry registry;
     LiveStoreSettings settings;
-    TenantPolicy policy = TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS);
+    TenantPolicy policy = FixedPolicy.NO_LIMITS;
     WalFile.Factory walFiles = WalFile::create;
     DiskGuard.FreeSpace usableDiskBytes = () -> Long.MAX_VALUE;
     LiveStore store;

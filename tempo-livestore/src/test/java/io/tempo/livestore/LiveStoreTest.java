@@ -421,7 +421,7 @@ class LiveStoreTest {
     @Test
     void spansOverTheLimitsAreRefusedAndCounted() throws Exception {
         kit.policy =
-                TenantPolicy.of(new TenantPolicy.Limits(2000, 2, 0), DedicatedColumns.DEFAULTS);
+                new FixedPolicy(new TenantPolicy.Limits(2000, 2, 0), DedicatedColumns.DEFAULTS);
         kit.start();
         assertThat(kit.push(trace(1, 1, 10)).refusals()).isEmpty();
         PushResult tooLarge = kit.push(trace(1, 100, 30));
@@ -457,7 +457,7 @@ class LiveStoreTest {
 
     @Test
     void ofATraceThatIsTooLargeOnlyOneMarkerIsLogged() throws Exception {
-        kit.policy = TenantPolicy.of(new TenantPolicy.Limits(1, 0, 0), DedicatedColumns.DEFAULTS);
+        kit.policy = new FixedPolicy(new TenantPolicy.Limits(1, 0, 0), DedicatedColumns.DEFAULTS);
         kit.start();
         assertThat(kit.push(trace(1, 1, 3)).refusedSpans()).isEqualTo(3);
         long logged = Files.size(walFiles().getFirst());

@@ -71,7 +71,7 @@ class SectionStoreTest {
         SectionStores stores =
                 new SectionStores(
                         settings,
-                        TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
+                        FixedPolicy.NO_LIMITS,
                         Clock.systemUTC(),
                         new SimpleMeterRegistry());
         stores.start();
@@ -119,7 +119,7 @@ class SectionStoreTest {
         SectionStores stores =
                 new SectionStores(
                         new LiveStoreKit(directory).settings(1 << 20, 64 << 20, 64 << 20),
-                        TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
+                        FixedPolicy.NO_LIMITS,
                         Clock.systemUTC(),
                         new SimpleMeterRegistry());
         stores.open();
@@ -207,7 +207,7 @@ class SectionStoreTest {
         SectionStores stores =
                 new SectionStores(
                         new LiveStoreKit(directory).settings(1 << 20, 64 << 20, 1),
-                        TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
+                        FixedPolicy.NO_LIMITS,
                         Clock.systemUTC(),
                         new SimpleMeterRegistry(),
                         root -> {
@@ -291,7 +291,7 @@ class SectionStoreTest {
         SectionStores stores =
                 new SectionStores(
                         new LiveStoreKit(directory).settings(1 << 20, 64 << 20, 64 << 20),
-                        TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
+                        FixedPolicy.NO_LIMITS,
                         clock,
                         new SimpleMeterRegistry(),
                         root -> {
@@ -341,7 +341,7 @@ class SectionStoreTest {
     private SectionStores stores(long memory, TenantPolicy.Limits limits) {
         return new SectionStores(
                 new LiveStoreKit(directory).settings(1 << 20, 64 << 20, memory),
-                TenantPolicy.of(limits, DedicatedColumns.DEFAULTS),
+                new FixedPolicy(limits, DedicatedColumns.DEFAULTS),
                 Clock.systemUTC(),
                 new SimpleMeterRegistry());
     }

@@ -194,7 +194,7 @@ final class SimulatedPeers implements AutoCloseable {
         try (LiveStore single =
                 new LiveStore(
                         Instance.settings(disk),
-                        TenantPolicy.of(TenantPolicy.Limits.NONE, List.of()),
+                        new FixedPolicy(TenantPolicy.Limits.NONE, List.of()),
                         new LiveStore.Backend(reader, new BlockList(bucketClock)),
                         bucketClock,
                         new SimpleMeterRegistry())) {
@@ -294,7 +294,7 @@ final class SimulatedPeers implements AutoCloseable {
             store =
                     new PeerLiveStore(
                             settings(directory),
-                            TenantPolicy.of(TenantPolicy.Limits.NONE, List.of()),
+                            new FixedPolicy(TenantPolicy.Limits.NONE, List.of()),
                             new LiveStore.Backend(backend, blocks),
                             new PeerLiveStore.Options(
                                     log,

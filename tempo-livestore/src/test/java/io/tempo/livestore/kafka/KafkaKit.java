@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.CodedOutputStream;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.BlocksKnown;
@@ -18,6 +17,7 @@ import io.tempo.core.recent.RecentView;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.KafkaBroker;
 import io.tempo.core.testing.kafka.SimulatedKafka;
+import io.tempo.livestore.FixedPolicy;
 import io.tempo.livestore.LiveStoreKit;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
 import io.tempo.livestore.LiveStoreSettings;
@@ -79,7 +79,7 @@ final class KafkaKit implements AutoCloseable {
     private long nextSpan = 1;
 
     /** Holds for live-stores that are started from now on. */
-    TenantPolicy policy = TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS);
+    TenantPolicy policy = FixedPolicy.NO_LIMITS;
 
     KafkaKit(Path directory, String topic, int partitionCount) throws Exception {
         this(directory, new NewTopic(topic, partitionCount, (short) 1), partitionCount);

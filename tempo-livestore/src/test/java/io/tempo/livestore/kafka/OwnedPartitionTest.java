@@ -3,15 +3,14 @@ package io.tempo.livestore.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.ingest.kafka.TestPartitions;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
+import io.tempo.livestore.FixedPolicy;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.SectionStores;
-import io.tempo.livestore.TenantPolicy;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -48,7 +47,7 @@ class OwnedPartitionTest {
                 new SectionStores(
                         LiveStoreSettings.of(
                                 config.liveStore(), config.storage().trace().block(), 64 << 20),
-                        TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
+                        FixedPolicy.NO_LIMITS,
                         Clock.systemUTC(),
                         registry);
         stores.start();

@@ -3,7 +3,6 @@ package io.tempo.livestore.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.LogPartition;
@@ -14,12 +13,12 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.kafka.SimulatedKafka;
+import io.tempo.livestore.FixedPolicy;
 import io.tempo.livestore.LiveStoreKit;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.Requests;
 import io.tempo.livestore.SectionStores;
-import io.tempo.livestore.TenantPolicy;
 
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.Producer;
@@ -140,7 +139,7 @@ class RandomSchedulesTest {
                                     config.liveStore(),
                                     config.storage().trace().block(),
                                     256 << 20),
-                            TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
+                            FixedPolicy.NO_LIMITS,
                             kafka.clock(),
                             registry);
             stores.start();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
@@ -47,7 +46,7 @@ public final class SteppedLiveStore implements AutoCloseable {
         store =
                 new LiveStore(
                         settings,
-                        TenantPolicy.of(TenantPolicy.Limits.NONE, DedicatedColumns.DEFAULTS),
+                        FixedPolicy.NO_LIMITS,
                         backend,
                         clock,
                         new SimpleMeterRegistry(),
