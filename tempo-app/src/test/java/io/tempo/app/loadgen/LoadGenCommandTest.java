@@ -8,7 +8,11 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.Server;
 
+import io.tempo.app.process.TempoProcess;
+import io.tempo.core.config.loader.ConfigLoader;
+
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -16,8 +20,10 @@ import picocli.CommandLine;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.List;
 
-/** Boundary values of options. */
+/** Both protocols, and boundary values of options. */
 final class LoadGenCommandTest {
 
     private final StringWriter out = new StringWriter();
@@ -62,6 +68,40 @@ final class LoadGenCommandTest {
             out.getBuffer().setLength(0);
             run("--endpoint", "localhost:" + server.activeLocalPort(), "--spans=1000");
             assertThat(out.toString()).containsPattern("^spans 10\\d\\d,");
+        }
+    }
+
+    @Test
+    void sendsOverGrpcWithTenantAndCompression(@TempDir Path folder) throws Exception {
+        String yaml =
+                """
+                multitenancy_enabled: true
+                server:
+                  http_listen_address: 127.0.0.1
+                  http_listen_port: 0
+                  grpc_listen_address: 127.0.0.1
+                  grpc_listen_port: 0
+                distributor: {receivers: {otlp: {protocols: {grpc: {endpoint: "127.0.0.1:0"}}}}}
+                storage: {trace: {backend: local, local: {path: '%1$s/traces'}}}
+                live_store: {wal: {path: '%1$s/recent'}}
+                metrics_generator: {storage: {path: '%1$s/generator'}}
+                """
+                        .formatted(folder);
+        try (TempoProcess tempo = TempoProcess.start(ConfigLoader.loadYaml("tempo.yaml", yaml))) {
+            String common =
+                    "--protocol=grpc --connections=1 --spans=100 --endpoint=127.0.0.1:"
+                            + tempo.otlpGrpcPort();
+            for (String shape : List.of("bulk", "fleet")) {
+                out.getBuffer().setLength(0);
+                int status = run((common + " --tenant=shop --shape=" + shape).split(" "));
+                assertThat(out.toString())
+                        .containsPattern("^spans [1-9]\\d{2,},")
+                        .contains("rejected spans 0, failed requests 0");
+                assertThat(status).isZero();
+            }
+
+            assertThat(run(common.split(" "))).as("without a tenant").isEqualTo(1);
+            assertThat(out.toString()).containsPattern("first failure: .*grpc-status \\d+: .*org");
         }
     }
 

@@ -9,6 +9,8 @@ import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.QueryParams;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.Server;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.TenantId;
@@ -19,21 +21,26 @@ import io.tempo.metricsgen.series.SampleSink;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import javax.crypto.Mac;
@@ -181,6 +188,57 @@ class ReceiverAccessTest {
                     .isEqualTo(
                             "AWS4-HMAC-SHA256 Credential=AK/%s, SignedHeaders=%s, Signature=%s",
                             scope, names, HexFormat.of().formatHex(signature));
+        }
+    }
+
+    @Test
+    @ResourceLock(Resources.SYSTEM_PROPERTIES)
+    void signsWithTheCredentialsOfAnAssumedRole() throws IOException {
+        String credentials =
+                """
+                <AssumeRoleResponse><AssumeRoleResult><Credentials>
+                <AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>
+                <SessionToken>session</SessionToken><Expiration>%s</Expiration>
+                </Credentials></AssumeRoleResult></AssumeRoleResponse>
+                """
+                        .formatted(Instant.now().plusSeconds(3600));
+        List<AggregatedHttpRequest> asked = new CopyOnWriteArrayList<>();
+        HttpService assumeRole =
+                (_, request) ->
+                        HttpResponse.of(
+                                request.aggregate()
+                                        .thenApply(
+                                                whole -> {
+                                                    asked.add(whole);
+                                                    return HttpResponse.of(credentials);
+                                                }));
+        try (FakeReceiver receiver = new FakeReceiver();
+                Server sts =
+                        Server.builder()
+                                .http(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
+                                .service("/", assumeRole)
+                                .build()) {
+            sts.start().join();
+            System.setProperty("aws.endpointUrlSts", "http://127.0.0.1:" + sts.activeLocalPort());
+            send(
+                    2,
+                    """
+                    url: '%s', sigv4: {region: eu-west-1, access_key: AK, secret_key: SK, \
+                    role_arn: 'arn:aws:iam::1:role/writer', external_id: shop}\
+                    """
+                            .formatted(receiver.url()));
+
+            assertThat(asked).hasSize(1);
+            assertThat(asked.getFirst().headers().get("authorization"))
+                    .contains("Credential=AK/", "/eu-west-1/sts/");
+            QueryParams form = QueryParams.fromQueryString(asked.getFirst().contentUtf8());
+            assertThat(form.get("RoleArn")).isEqualTo("arn:aws:iam::1:role/writer");
+            assertThat(form.get("ExternalId")).isEqualTo("shop");
+            FakeReceiver.Request write = receiver.requests().getLast();
+            assertThat(write.header("authorization")).contains("Credential=ROLE/");
+            assertThat(write.header("x-amz-security-token")).isEqualTo("session");
+        } finally {
+            System.clearProperty("aws.endpointUrlSts");
         }
     }
 

@@ -10,9 +10,13 @@ import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.TableContents;
+import io.tempo.core.testing.TestBlocks;
+import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,8 +27,11 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.UUID;
 
 /** What is damaged, or does not agree with its meta, is refused with the block's name. */
 class DamagedBlockTest {
@@ -136,12 +143,36 @@ class DamagedBlockTest {
 
     @Test
     void theIndexIsNotNeeded() throws IOException {
-        MemoryBlock block = MemoryBlock.golden("vParquet5");
-        List<TraceId> ids = ids(BlockReaderTest.open(block));
+        TestSpans spans = new TestSpans();
+        spans.resource(Map.of());
+        spans.scope("", "", Map.of());
+        for (int trace = 2; trace <= 20; trace += 2) {
+            spans.begin(trace, 1, 0).end();
+        }
+        MemoryBlock block = new MemoryBlock();
+        BlockSpec spec = BlockSpec.of(new UUID(1, 2), "t", BlockVersion.VPARQUET5);
+        BlockMeta meta =
+                BlockWriter.write(spans.columns(), TestBlocks.withRowGroupBytes(spec, 300), block);
+        assertThat(meta.totalRecords()).as("row groups").isGreaterThan(2);
+
         block.remove("index");
-        assertThat(BlockReaderTest.open(block).findTrace(ids.get(5))).isNotNull();
+        assertHasEvenTraces(BlockReader.open(meta, block));
         block.put("index", "{\"rowGroups\":null}".getBytes(StandardCharsets.UTF_8));
-        assertThat(BlockReaderTest.open(block).findTrace(ids.get(5))).isNotNull();
+        assertHasEvenTraces(BlockReader.open(meta, block));
+        List<TraceId> wrong = Collections.nCopies(meta.totalRecords(), new TraceId(0, 20));
+        block.put("index", new BlockIndex(wrong).toJson());
+        assertHasEvenTraces(BlockReader.open(meta, block));
+    }
+
+    private static void assertHasEvenTraces(BlockReader reader) throws IOException {
+        for (int trace = 1; trace <= 21; trace++) {
+            TraceId id = new TraceId(0, trace);
+            assertThat(reader.findTrace(id) != null).as("%s", id).isEqualTo(trace % 2 == 0);
+            TraceIds wanted = TraceIds.ofSorted(new long[] {0, trace});
+            assertThat(reader.findTraces(wanted, ReadGate.OPEN))
+                    .as("%s", id)
+                    .hasSize(1 - trace % 2);
+        }
     }
 
     /** Reads every column that there is. */

@@ -4,8 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVersion;
+import io.tempo.core.block.BlockWriter;
 import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.WorkedFixture;
 import io.tempo.core.traceql.GoFormat;
 import io.tempo.core.traceql.TraceQl;
@@ -15,10 +22,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 
 /** The tag search, and the collection of tag names and values, over the worked fixture. */
 class TagsTest {
@@ -42,8 +51,34 @@ class TagsTest {
                 "onlyres=r str=5 # abc",
                 "onlyres=r grp=g2 # ''",
             })
-    void findsTracesByTags(String tags, String expected) {
-        assertThat(find(new TagSearch(Logfmt.parse(tags), 0, 0))).isEqualTo(expected);
+    void findsTracesByTags(String tags, String expected) throws IOException {
+        TagSearch search = new TagSearch(Logfmt.parse(tags), 0, 0);
+        assertThat(find(search)).isEqualTo(expected);
+
+        TraceTable stored = storedIn(new MemoryBlock().inBucket());
+        assertThat(search.readAhead(stored, SearchRequest.EVERYTHING) ? find(search, stored) : "")
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void readsTheColumnsOfTagsAheadAndSkipsRowGroupsWithoutAMatch() throws IOException {
+        MemoryBlock block = new MemoryBlock().inBucket();
+        TraceTable stored = storedIn(block);
+        // The value g1 is that of another key, so that no column of a result is read.
+        TagSearch search = new TagSearch(Logfmt.parse("name=leaf onlyres=r str=g1"), 0, 0);
+        assertThat(search.readAhead(stored, SearchRequest.EVERYTHING)).isTrue();
+        int reads = block.reads();
+        assertThat(find(search, stored)).isEmpty();
+        assertThat(block.reads()).isEqualTo(reads);
+
+        TagSearch absent = new TagSearch(Map.of("absent", "x"), 0, 0);
+        assertThat(absent.readAhead(storedIn(block), SearchRequest.EVERYTHING)).isFalse();
+    }
+
+    private static TraceTable storedIn(MemoryBlock block) throws IOException {
+        BlockSpec spec = BlockSpec.of(new UUID(1, 2), "t", BlockVersion.VPARQUET5);
+        BlockMeta meta = BlockWriter.write(WorkedFixture.columns(), spec, block);
+        return BlockReader.open(meta, block).table(0);
     }
 
     @Test
@@ -54,6 +89,10 @@ class TagsTest {
     }
 
     private String find(TagSearch search) {
+        return find(search, table);
+    }
+
+    private static String find(TagSearch search, TraceTable table) {
         TopTraces result = new TopTraces(10);
         search.evaluate(table, SearchRequest.EVERYTHING, result, new SearchStats());
         List<String> found = new ArrayList<>();
