@@ -7,6 +7,7 @@ import io.tempo.core.parquet.ReadGate;
 import io.tempo.querier.job.JobControl;
 
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The memory and the processor of a job in this process. The job reads one table or place after the
@@ -20,6 +21,12 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
 
     /** The columns that are made of decoded pages take a little more than these. */
     private static final double COLUMN_FACTOR = 1.25;
+
+    /**
+     * A job keeps its processor so long. The queries of a page would otherwise swap it at every
+     * page of a column.
+     */
+    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final JobControl control;
     private final QueryAccount query;
@@ -92,7 +99,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
     public void beforeDecode(long bytes) {
         decodedBytes += bytes;
         grow();
-        if (hasProcessor) {
+        if (hasProcessor && System.nanoTime() - computingSinceNanos >= SLICE_NANOS) {
             countTime();
             if (processors.isWantedBelow(query.rank())) {
                 releaseProcessor();

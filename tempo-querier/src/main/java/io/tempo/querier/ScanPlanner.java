@@ -3,7 +3,6 @@ package io.tempo.querier;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.columns.ValueProbe;
 import io.tempo.core.index.excerpt.Excerpt;
 import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
@@ -110,7 +109,7 @@ final class ScanPlanner {
         // Tags are taken from dictionaries, which also have the values of other traces.
         if (task instanceof SearchTask
                 || task instanceof CensusTask
-                || (task instanceof SeriesTask && !visitor.dependsOnParts())) {
+                || (task instanceof SeriesTask series && !series.plan().needsWholeTables())) {
             List<Probe> probes =
                     IntStream.range(0, filters.size())
                             .boxed()
@@ -123,9 +122,11 @@ final class ScanPlanner {
                                                     .stream())
                             .sorted(Comparator.comparingDouble(probe -> probe.scan.expectedRows()))
                             .toList();
+            BitSet possible = new BitSet();
+            possible.set(0, table.traceCount());
             Optional<Plan> few =
-                    byFlatTable(index, number, probes, table)
-                            .or(() -> byAttribute(probes, table))
+                    byFlatTable(index, number, probes, table, possible)
+                            .or(() -> byAttribute(probes, table, possible))
                             .or(() -> byException(index, number, table, visitor))
                             .or(() -> byTime(table))
                             .or(() -> byIds(table));
@@ -150,16 +151,24 @@ final class ScanPlanner {
                 .isPresent();
     }
 
+    /**
+     * Takes the traces that fail a filter out of the {@code possible} ones, also if many remain.
+     */
     private Optional<Plan> byFlatTable(
-            BlockIndexReader index, int rowGroup, List<Probe> probes, TraceTable table) {
+            BlockIndexReader index,
+            int rowGroup,
+            List<Probe> probes,
+            TraceTable table,
+            BitSet possible) {
         for (Probe probe : probes) {
             double maxRows = MAX_PROBED_ROWS * table.traceCount();
             if (index.read(_ -> Optional.of(probe.scan.passesAtMost(maxRows))).orElse(false)
                     && fetch(index, probe.scan)) {
                 BitSet traces = probe.scan.traces();
                 partTests.addFilter(probe.filter, table, traces);
+                possible.and(traces);
                 Optional<Plan> few =
-                        narrowed(index, rowGroup, table, traces, "narrowed by the flat table");
+                        narrowed(index, rowGroup, table, possible, "narrowed by the flat table");
                 if (few.isPresent()) {
                     return few;
                 }
@@ -208,7 +217,7 @@ final class ScanPlanner {
     }
 
     /** An attribute that the flat table lacks has many values, so each of them is likely rare. */
-    private Optional<Few> byAttribute(List<Probe> probes, TraceTable table) {
+    private Optional<Few> byAttribute(List<Probe> probes, TraceTable table, BitSet possible) {
         for (Probe probe : probes) {
             for (FieldExpression condition : SpanRelations.conditions(filters.get(probe.filter))) {
                 if (condition
@@ -225,8 +234,9 @@ final class ScanPlanner {
                             withText(field, value, table)
                                     .orElseGet(() -> passing(condition, table));
                     partTests.addFilter(probe.filter, table, traces);
-                    if (areFew(traces, table)) {
-                        return Optional.of(new Few(traces, "narrowed by " + field.text()));
+                    possible.and(traces);
+                    if (areFew(possible, table)) {
+                        return Optional.of(new Few(possible, "narrowed by " + field.text()));
                     }
                 }
             }
@@ -239,7 +249,7 @@ final class ScanPlanner {
             FieldExpression.Attribute field, FieldExpression value, TraceTable table) {
         return value instanceof FieldExpression.Literal(Static.StringValue(String text), _)
                         && !text.isEmpty()
-                ? table.tracesWith(PlanColumns.of(field), ValueProbe.equalTo(text))
+                ? table.tracesWithText(PlanColumns.of(field), text)
                 : Optional.empty();
     }
 

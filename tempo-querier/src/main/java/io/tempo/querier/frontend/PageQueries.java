@@ -47,6 +47,9 @@ public final class PageQueries {
     /** So few traces share no pages of their blocks, so small jobs read them side by side. */
     private static final int FEW_TRACES = 500;
 
+    /**
+     * Few enough that each block keeps the traces that it gives a job; see {@code SampledPlace}.
+     */
     private static final int FEW_TRACES_PER_JOB = 64;
 
     private final QuerySession session;

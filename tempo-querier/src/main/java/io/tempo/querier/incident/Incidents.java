@@ -19,7 +19,6 @@ import io.tempo.querier.incident.IncidentReport.Incident;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -66,7 +65,9 @@ public final class Incidents {
     private final Set<String> warnings = new LinkedHashSet<>();
 
     /** Only the first comparison, since each holds its samples. It usually explains the worst. */
-    private final Map<Comparison, Changes> kept = new HashMap<>();
+    private Optional<Compared> kept = Optional.empty();
+
+    private record Compared(Comparison times, Changes changes) {}
 
     /** An incident whose consequences are still collected. */
     private record Found(Period period, Incident incident) {}
@@ -126,14 +127,16 @@ public final class Incidents {
                                         .thenComparingLong(
                                                 one -> -one.endUnixMs() / (1000 * stepSeconds)))
                         .toList();
-        Changes first =
-                withChanges && !sorted.isEmpty()
-                        ? incidents.kept.get(sorted.getFirst().compared())
-                        : null;
+        Optional<Compared> shown =
+                incidents.kept.filter(
+                        one ->
+                                withChanges
+                                        && !sorted.isEmpty()
+                                        && one.times.equals(sorted.getFirst().compared()));
         return new IncidentReport(
                 sorted,
                 1000 * stepSeconds,
-                first == null ? null : first.report(false, true),
+                shown.isEmpty() ? null : shown.get().changes.report(false, true),
                 List.copyOf(incidents.warnings));
     }
 
@@ -176,9 +179,7 @@ public final class Incidents {
                         new Selection(selection.query(), times.start(), times.end()),
                         new Selection(
                                 selection.query(), times.baselineStart(), times.baselineEnd()));
-        if (kept.isEmpty()) {
-            kept.put(times, changes);
-        }
+        kept = kept.or(() -> Optional.of(new Compared(times, changes)));
         ChangeReport report = changes.report(false, false);
         Map<Finding, Incident> leading = new LinkedHashMap<>();
         for (Finding finding : report.findings()) {

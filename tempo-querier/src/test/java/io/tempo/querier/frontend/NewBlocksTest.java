@@ -171,6 +171,55 @@ final class NewBlocksTest {
     }
 
     @Test
+    void theQueriesOfAPageLookForARareTextOnce() throws Exception {
+        try (IndexKit.Server server = kit(Where.STORED).server()) {
+            metrics(server, "{ span.order = `o-1` } | max_over_time(duration)");
+            long first =
+                    metrics(server, "{ span.order = `o-77` } | max_over_time(duration)")
+                            .work()
+                            .work()
+                            .bytes();
+            for (String query :
+                    List.of(
+                            "{ span.order = `o-77` } | min_over_time(duration)",
+                            "{ span.order = `o-77` } | sum_over_time(duration) with"
+                                + " (sample=true)")) {
+                MetricsAnswer later = metrics(server, query);
+                assertThat(later.work().work().steps()).containsOnlyKeys("narrowed by span.order");
+                assertThat(later.work().work().bytes()).as(query).isLessThan(first);
+                assertThat(values(later)).hasSize(1);
+            }
+            for (String other : List.of("span.order = `o-78`", "span.token = `o-77`")) {
+                String query = "{ " + other + " } | count_over_time() by (span.order)";
+                assertThat(values(metrics(server, query)))
+                        .isEqualTo(values(metrics(server, query + " with (index=false)")));
+            }
+        }
+    }
+
+    @Test
+    void twoFrequentConditionsTogetherCanLeaveFewTraces() throws Exception {
+        TestSpans spans = new TestSpans();
+        for (int trace = 1; trace <= 20_000; trace++) {
+            spans.begin(trace, 1, 0)
+                    .name(trace % 11 == 0 ? "pay" : "browse")
+                    .time(START + trace * 1_000_000L, 1)
+                    .attribute("user", trace % 10 == 0 ? "guest" : "u-" + trace)
+                    .end();
+        }
+        IndexKit kit = new IndexKit();
+        kit.write(spans.columns());
+        kit.indexAll();
+        try (IndexKit.Server server = kit.server()) {
+            String query = "{ name = `pay` && span.user = `guest` } | count_over_time()";
+            MetricsAnswer answer = metrics(server, query);
+            assertThat(answer.work().work().steps()).containsOnlyKeys("narrowed by span.user");
+            assertThat(Arrays.stream(answer.series().getFirst().values()).sum())
+                    .isEqualTo(20_000 / 110);
+        }
+    }
+
+    @Test
     void rollupsAnswerExtrapolatedCountsOnlyInBlocksWithoutThresholds() throws Exception {
         IndexKit kit = new IndexKit();
         for (String state : List.of("", "ot=th:c")) {

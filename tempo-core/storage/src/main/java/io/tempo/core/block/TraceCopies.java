@@ -27,8 +27,6 @@ public final class TraceCopies {
 
     private static final long SPAN_BYTES = 1000;
 
-    private record Copy(TraceId trace, byte[] otlp) {}
-
     private TraceCopies() {}
 
     /**
@@ -66,9 +64,9 @@ public final class TraceCopies {
         ByteArrayOutputStream otlp = new ByteArrayOutputStream();
         TraceIds.Builder unknown = new TraceIds.Builder();
         for (TraceId trace : traces.stream().toList()) {
-            Copy kept = file.kept(ColumnCache.Kind.TRACE_COPY, keyOf(trace), Copy.class);
-            if (kept != null && kept.trace.equals(trace)) {
-                otlp.writeBytes(kept.otlp);
+            byte[] kept = file.kept(ColumnCache.Kind.TRACE_COPY, trace, byte[].class);
+            if (kept != null) {
+                otlp.writeBytes(kept);
             } else {
                 unknown.add(trace);
             }
@@ -80,11 +78,7 @@ public final class TraceCopies {
             read(block, missing, gate)
                     .forEach(
                             (trace, copy) -> {
-                                file.keep(
-                                        ColumnCache.Kind.TRACE_COPY,
-                                        keyOf(trace),
-                                        new Copy(trace, copy),
-                                        copy.length);
+                                file.keep(ColumnCache.Kind.TRACE_COPY, trace, copy, copy.length);
                                 otlp.writeBytes(copy);
                             });
         }
@@ -93,10 +87,6 @@ public final class TraceCopies {
             tables.add(new SpanTable(OtlpColumnAppender.columnsOf(otlp.toByteArray())));
         }
         return tables;
-    }
-
-    private static long keyOf(TraceId trace) {
-        return 31 * trace.high() + trace.low();
     }
 
     private static boolean areSmall(List<TraceTable> tables) {

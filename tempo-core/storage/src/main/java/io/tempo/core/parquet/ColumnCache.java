@@ -48,6 +48,8 @@ public final class ColumnCache {
 
         /** The census in the index of a local block, which no other cache holds. */
         CENSUS("parquet-census", 1),
+        /** The traces of a row group that have one text, which each request of a page looks for. */
+        TRACES_WITH_TEXT("parquet-traces-with-text", 1),
 
         FILE("parquet-file");
 
@@ -103,9 +105,9 @@ public final class ColumnCache {
 
     /**
      * @param file stands for an open file, by identity
-     * @param part which part of the kind: a number within the file
+     * @param part which part of the kind within the file: a number, or a value with {@code equals}
      */
-    private record Key(Object file, Kind kind, long part) {}
+    private record Key(Object file, Kind kind, Object part) {}
 
     private record Part(Object content, int bytes) {}
 
@@ -162,7 +164,7 @@ public final class ColumnCache {
     }
 
     /** A part that was kept; null if it is not there. */
-    <T> T get(Object file, Kind kind, long part, Class<T> type) {
+    <T> T get(Object file, Kind kind, Object part, Class<T> type) {
         Part kept = tiers.get(kind.tier).getIfPresent(new Key(file, kind, part));
         (kept != null ? hits : misses)[kind.ordinal()].increment();
         return kept == null ? null : type.cast(kept.content());
@@ -173,7 +175,7 @@ public final class ColumnCache {
      *
      * @param bytes heap that it takes, or will take once what it computes when asked is there
      */
-    void put(Object file, Kind kind, long part, Object content, long bytes) {
+    void put(Object file, Kind kind, Object part, Object content, long bytes) {
         long weight = bytes + OVERHEAD_BYTES;
         if (weight <= Math.min(MAX_PART_BYTES, maxBytes)) {
             tiers.get(kind.tier).put(new Key(file, kind, part), new Part(content, (int) weight));

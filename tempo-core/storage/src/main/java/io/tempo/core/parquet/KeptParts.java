@@ -9,11 +9,11 @@ import io.tempo.core.parquet.ColumnCache.Kind;
  */
 record KeptParts(ColumnCache cache, Object file) {
 
-    <T> T get(Kind kind, long part, Class<T> type) {
+    <T> T get(Kind kind, Object part, Class<T> type) {
         return cache.get(file, kind, part, type);
     }
 
-    void put(Kind kind, long part, Object content, long bytes) {
+    void put(Kind kind, Object part, Object content, long bytes) {
         cache.put(file, kind, part, content, bytes);
     }
 }

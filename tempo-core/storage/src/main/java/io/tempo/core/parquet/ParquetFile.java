@@ -96,18 +96,18 @@ public final class ParquetFile {
      *
      * @param part as it was kept
      */
-    public <T> T kept(Kind kind, long part, Class<T> type) {
+    public <T> T kept(Kind kind, Object part, Class<T> type) {
         return kept.get(kind, part, type);
     }
 
     /**
      * Keeps something that was derived from this file, as long as there is room for it.
      *
-     * @param part tells it from others of the kind
+     * @param part tells it from others of the kind, by {@code equals}
      * @param content immutable
      * @param bytes heap bytes that it takes
      */
-    public void keep(Kind kind, long part, Object content, long bytes) {
+    public void keep(Kind kind, Object part, Object content, long bytes) {
         kept.put(kind, part, content, bytes);
     }
 

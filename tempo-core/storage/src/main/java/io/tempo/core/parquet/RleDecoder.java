@@ -91,6 +91,8 @@ final class RleDecoder {
      */
     static boolean hasAny(ByteSource in, int width, int most, BitSet wanted) throws MalformedException {
         int[] ids = {};
+        int least = wanted.nextSetBit(0);
+        int greatest = wanted.length() - 1;
         for (long seen = 0; seen < most && in.remaining() > 0; ) {
             long header = header(in);
             boolean isRun = (header & 1) == 0 || width == 0;
@@ -102,7 +104,10 @@ final class RleDecoder {
                 BitPacking.unpack(in.bytes, packedGroups(in, header, width, count), width, ids, 0, count);
             }
             for (int i = 0; i < count; i++) {
-                if (ids[i] < 0 || wanted.get(ids[i])) {
+                int id = ids[i];
+                // One comparison, since half of the ids may be below the wanted ones.
+                boolean isInRange = Integer.compareUnsigned(id - least, greatest - least) <= 0;
+                if (id < 0 || (isInRange && wanted.get(id))) {
                     return true;
                 }
             }

@@ -69,7 +69,9 @@ public final class Operations {
 
     /** The operations of a table. */
     public static Operations of(TraceTable table) {
-        return table.isShared() ? new Operations(table) : table.derived(Operations.class, () -> new Operations(table));
+        return table.isShared()
+                ? new Operations(table)
+                : table.derived(Operations.class, () -> new Operations(table));
     }
 
     private Operations(TraceTable table) {

@@ -40,7 +40,7 @@ final class SampleBuilder implements IndexPart.Builder {
     private static final int MAX_TRACE_BYTES = 4 << 20;
 
     /** Before compression. A query decompresses whole pages for a few traces. */
-    private static final int PAGE_BYTES = 192 << 10;
+    private static final int PAGE_BYTES = 64 << 10;
 
     /** A span as columns and as OTLP takes about so many times its bytes in the block. */
     private static final int EXPANSION = 20;

@@ -148,10 +148,12 @@ public final class StoredSample implements Weighed {
         return () -> decode(index, fetched, wanted);
     }
 
-    private static SpanColumns decode(IndexFile index, List<StoredPage> pages, List<List<Copy>> copies)
-            throws IOException {
+    private static SpanColumns decode(
+            IndexFile index, List<StoredPage> pages, List<List<Copy>> copies) throws IOException {
         try {
-            ByteArrayOutputStream traces = new ByteArrayOutputStream(copies.stream().flatMap(List::stream).mapToInt(Copy::length).sum());
+            ByteArrayOutputStream traces =
+                    new ByteArrayOutputStream(
+                            copies.stream().flatMap(List::stream).mapToInt(Copy::length).sum());
             for (int i = 0; i < pages.size(); i++) {
                 byte[] content = pages.get(i).content();
                 copies.get(i).forEach(copy -> traces.write(content, copy.offset, copy.length));

@@ -109,6 +109,14 @@ public final class MetricsPlan {
         return comparesAttributes() || units.stream().anyMatch(unit -> !unit.sampling().equals(Sampling.NONE));
     }
 
+    /**
+     * Whether its answer changes if a table lacks traces that cannot match. Adaptive sampling only
+     * permits an estimate, so that does not count.
+     */
+    public boolean needsWholeTables() {
+        return comparesAttributes() || units.stream().anyMatch(unit -> unit.sampling().every() > 1);
+    }
+
     /** Whether it reads all attributes, to compare them or to search for words. */
     public boolean readsAllAttributes() {
         return comparesAttributes()
