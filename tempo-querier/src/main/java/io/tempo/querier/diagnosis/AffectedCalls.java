@@ -4,12 +4,13 @@ import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.names.Operations;
+import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
@@ -89,34 +90,24 @@ final class AffectedCalls {
                 difference.nodes().stream()
                         .flatMap(node -> Stream.of(node.operation(), node.root().operation()))
                         .toList();
+        Predicate<Stratum> isError =
+                one -> one.kind() == Stratum.Kind.ERROR && difference.operation().isOf(one);
         ToIntFunction<Stratum> sizes =
                 fails
-                        ? stratum ->
-                                stratum.kind() == Stratum.Kind.ERROR
-                                                && difference.operation().isOf(stratum)
-                                        ? SAMPLE_SIZE
-                                        : 0
+                        ? one -> isError.test(one) ? SAMPLE_SIZE : 0
                         : traces.sizesOf(entries, SAMPLE_SIZE);
-        return traces.draw(
-                        sizes,
-                        new Sample.Request(
-                                traces.selection().spans("{ " + condition + " }", paths.select()),
-                                Optional.of(DetailsHint.CAUSE).filter(_ -> traces.isWeighted()),
-                                1))
-                .traces();
+        Selection spans = traces.selection().spans("{ " + condition + " }", paths.select());
+        var weights = Optional.of(DetailsHint.CAUSE).filter(_ -> traces.isWeighted());
+        return traces.draw(sizes, new Sample.Request(spans, weights, 1)).traces();
     }
 
     /** Whether about as large a share of the calls was affected before the time of a selection. */
     boolean areUsual(Selection selection) throws InterruptedException {
         long step = selection.seconds();
-        Selection time =
-                Selection.of(
-                        "",
-                        selection.startSeconds()
-                                - Math.min(USUAL_TIME, selection.startSeconds() / step) * step,
-                        selection.endSeconds());
-        double[] hit = count(affected, time, step);
-        double[] calls = count(all, time, step);
+        long back = Math.min(USUAL_TIME, selection.startSeconds() / step) * step;
+        Selection time = selection.during(selection.startSeconds() - back, selection.endSeconds());
+        double[] hit = count(affected, time.axis(step));
+        double[] calls = count(all, time.axis(step));
         int now = hit.length - 1;
         // An outage that began a little earlier is not usual, so only the first half counts.
         int from = (int) Arrays.stream(calls, 0, now).takeWhile(count -> count == 0).count();
@@ -128,30 +119,12 @@ final class AffectedCalls {
     }
 
     /** The spans in each step, with those that sampling has dropped. */
-    private double[] count(String condition, Selection time, long stepSeconds)
-            throws InterruptedException {
-        long step = TimeUnit.SECONDS.toNanos(stepSeconds);
-        long start = TimeUnit.SECONDS.toNanos(time.startSeconds());
-        TimeAxis axis =
-                new TimeAxis(
-                        start,
-                        start + step * Math.ceilDiv(time.seconds(), stepSeconds),
-                        step,
-                        true);
-        return source
-                .metrics(
-                        "{ "
-                                + condition
-                                + " } | count_over_time() with (extrapolate=true, join=false)",
-                        axis)
-                .series()
-                .stream()
-                .map(
-                        series ->
-                                Arrays.stream(series.values())
-                                        .map(count -> Double.isNaN(count) ? 0 : count)
-                                        .toArray())
-                .findFirst()
-                .orElse(new double[axis.intervals()]);
+    private double[] count(String condition, TimeAxis axis) throws InterruptedException {
+        String query =
+                "{ " + condition + " } | count_over_time() with (extrapolate=true, join=false)";
+        List<Series> series = source.metrics(query, axis).series();
+        double[] counts =
+                series.isEmpty() ? new double[axis.intervals()] : series.getFirst().values();
+        return Arrays.stream(counts).map(count -> Double.isNaN(count) ? 0 : count).toArray();
     }
 }

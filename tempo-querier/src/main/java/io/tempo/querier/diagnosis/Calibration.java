@@ -8,6 +8,7 @@ import io.tempo.core.census.Census;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.tempopb.TraceCall;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -16,7 +17,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 /**
  * Corrects the weights of a sample until the spans of each operation, and its failed ones, add up
@@ -49,49 +49,31 @@ final class Calibration {
         factors = new double[traces.size()];
         Arrays.fill(factors, 1);
         Set<String> uncounted = new HashSet<>();
-        census.tallies()
-                .forEach(
-                        (stratum, tally) -> {
-                            if (stratum.operation().equals(Stratum.OTHER_OPERATIONS)) {
-                                uncounted.add(stratum.service());
-                            } else if (stratum.kind() == Stratum.Kind.ENTRY
-                                    || stratum.kind() == Stratum.Kind.INNER) {
-                                counts.merge(
-                                        new Spans(
-                                                stratum.service(),
-                                                stratum.operation(),
-                                                stratum.outcome() != Outcome.NO_ERRORS),
-                                        (double) tally.count() * stratum.adjustedCount(),
-                                        Double::sum);
-                            }
-                        });
+        for (Stratum one : census.tallies().keySet()) {
+            if (one.operation().equals(Stratum.OTHER_OPERATIONS)) {
+                uncounted.add(one.service());
+            } else if (one.kind() == Stratum.Kind.ENTRY || one.kind() == Stratum.Kind.INNER) {
+                boolean failed = one.outcome() != Outcome.NO_ERRORS;
+                double spans = (double) census.tallies().get(one).count() * one.adjustedCount();
+                counts.merge(new Spans(one.service(), one.operation(), failed), spans, Double::sum);
+            }
+        }
         counts.keySet()
                 .removeIf(spans -> uncounted.contains(spans.service) || uncounted.contains(""));
         for (int trace = 0; trace < traces.size(); trace++) {
-            for (TraceCall call : traces.get(trace).trace().details().calls()) {
-                add(
-                        new Spans(call.getServiceName(), call.getName(), false),
-                        trace,
-                        call.getCount() - call.getFailed());
-                add(
-                        new Spans(call.getServiceName(), call.getName(), true),
-                        trace,
-                        call.getFailed());
+            for (TraceCall call : traces.get(trace).calls()) {
+                add(trace, call, false, call.getCount() - call.getFailed());
+                add(trace, call, true, call.getFailed());
             }
         }
     }
 
-    private void add(Spans spans, int trace, int count) {
+    private void add(int trace, TraceCall call, boolean failed, int count) {
+        Spans spans = new Spans(call.getServiceName(), call.getName(), failed);
         if (count > 0 && counts.containsKey(spans)) {
             WeightedTrace one = traces.get(trace);
-            boolean standsForOthers = one.weight() > one.trace().details().adjustedCount();
-            boolean hasErrors = one.outcome() != Outcome.NO_ERRORS;
-            shares.put(
-                    spans,
-                    new Share(
-                            trace,
-                            one.weight() * count,
-                            standsForOthers && spans.failed == hasErrors));
+            boolean isOpen = one.stored() > 1 && failed == (one.outcome() != Outcome.NO_ERRORS);
+            shares.put(spans, new Share(trace, one.weight() * count, isOpen));
         }
     }
 
@@ -103,21 +85,18 @@ final class Calibration {
 
     List<WeightedTrace> traces() {
         // An error also fails the operations above it, so the rarest spans have the last word.
-        List<Spans> order =
-                shares.keySet().stream()
-                        .sorted(
-                                Comparator.comparingDouble((Spans spans) -> -counts.get(spans))
-                                        .thenComparing(Spans::toString))
-                        .toList();
+        List<Spans> order = new ArrayList<>(shares.keySet());
+        order.sort(
+                Comparator.comparingDouble((Spans spans) -> -counts.get(spans))
+                        .thenComparing(Spans::toString));
         for (int round = 0; round < ROUNDS; round++) {
             order.forEach(this::fit);
         }
-        return IntStream.range(0, traces.size())
-                .mapToObj(
-                        i ->
-                                new WeightedTrace(
-                                        traces.get(i).trace(), traces.get(i).weight() * factors[i]))
-                .toList();
+        List<WeightedTrace> fitted = new ArrayList<>();
+        for (WeightedTrace one : traces) {
+            fitted.add(new WeightedTrace(one.trace(), one.weight() * factors[fitted.size()]));
+        }
+        return fitted;
     }
 
     private void fit(Spans spans) {

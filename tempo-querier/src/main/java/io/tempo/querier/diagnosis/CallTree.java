@@ -49,7 +49,7 @@ final class CallTree {
 
     CallTree(Traffic current, Traffic baseline) {
         for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
-            for (TraceCall entry : request.trace().details().calls()) {
+            for (TraceCall entry : request.calls()) {
                 if (!entry.getPeer().isEmpty()) {
                     peers.put(
                             new Call(entry.getServiceName(), entry.getName(), ""), entry.getPeer());
@@ -122,8 +122,7 @@ final class CallTree {
 
     private void add(CallNode.Side side, Traffic traffic) {
         Set<TraceId> representatives = traffic.representatives();
-        Predicate<WeightedTrace> isRepresentative =
-                one -> representatives.contains(one.trace().traceId());
+        Predicate<WeightedTrace> isRepresentative = one -> representatives.contains(one.id());
         for (WeightedTrace request : traffic.traces()) {
             // A lone call that is usually answered is a request to a service that is down.
             if (requested.isEmpty() || requested.contains(request.root())) {
@@ -134,7 +133,7 @@ final class CallTree {
     }
 
     private static boolean isNoise(WeightedTrace request) {
-        TraceDetails details = request.trace().details();
+        TraceDetails details = request.details();
         return details.request().getBackground()
                 || details.cause().filter(TraceCause::getLacksRoute).isPresent();
     }
@@ -145,7 +144,7 @@ final class CallTree {
             WeightedTrace request,
             boolean isRepresentative) {
         List<CallNode> added = new ArrayList<>();
-        for (TraceCall call : request.trace().details().calls()) {
+        for (TraceCall call : request.calls()) {
             Operation operation = operationOf(rewritten.asNow(call));
             CallNode node =
                     call.getParent() == 0

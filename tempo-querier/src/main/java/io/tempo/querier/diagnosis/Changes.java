@@ -221,7 +221,7 @@ public final class Changes {
     private static ChangeReport.Side side(Selection selection, Traffic traffic) {
         Collection<WeightedTrace> traces = traffic.traces();
         ToDoubleFunction<WeightedTrace> millis =
-                one -> Figures.millis(one.trace().details().request().getDurationNanos());
+                one -> Figures.millis(one.details().request().getDurationNanos());
         double failed =
                 traces.stream()
                         .filter(one -> one.outcome() == Outcome.FAILED)
@@ -263,7 +263,7 @@ public final class Changes {
                             + " reported.");
         }
         if (Stream.concat(current.traces().stream(), baseline.traces().stream())
-                .anyMatch(one -> one.trace().details().calls().size() == TraceDetails.MAX_CALLS)) {
+                .anyMatch(one -> one.calls().size() == TraceDetails.MAX_CALLS)) {
             warnings.add(
                     "Of traces with more than %d different call paths, the deepest were left out."
                             .formatted(TraceDetails.MAX_CALLS));

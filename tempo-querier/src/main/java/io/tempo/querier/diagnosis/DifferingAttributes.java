@@ -1,11 +1,13 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.collect.Lists;
+
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.model.TraceId;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -24,33 +26,25 @@ final class DifferingAttributes {
             Sides sides, List<ChangeReport.Finding> findings, List<Operation> roots)
             throws InterruptedException {
         ExamplePaths paths = new ExamplePaths();
-        for (ChangeReport.Example example :
-                findings.stream()
-                        .map(ChangeReport.Finding::example)
-                        .filter(Objects::nonNull)
-                        .limit(FINDINGS)
-                        .toList()) {
-            paths.add(
-                    sides.source().trace(TraceId.fromHex(example.traceID()), sides.current()),
-                    example.spanID());
+        var examples =
+                findings.stream().map(ChangeReport.Finding::example).filter(Objects::nonNull);
+        for (ChangeReport.Example example : examples.limit(FINDINGS).toList()) {
+            TraceId trace = TraceId.fromHex(example.traceID());
+            paths.add(sides.source().trace(trace, sides.current()), example.spanID());
         }
         if (paths.fields().isEmpty()) {
             return List.of();
         }
-        List<WeightedTrace> current = draw(sides.now().population(), paths, roots);
-        List<WeightedTrace> baseline = draw(sides.before().population(), paths, roots);
-        Set<TraceId> shared =
-                sides.current().overlaps(sides.baseline())
-                        ? sides.now()
-                                .population()
-                                .among(baseline, sides.before().population().copies())
-                        : Set.of();
-        return FieldShares.distinctive(
-                        paths.fields(),
-                        current,
-                        baseline.stream()
-                                .filter(one -> !shared.contains(one.trace().traceId()))
-                                .toList())
+        Population now = sides.now().population();
+        Population before = sides.before().population();
+        List<WeightedTrace> current = draw(now, paths, roots);
+        List<WeightedTrace> baseline = new ArrayList<>(draw(before, paths, roots));
+        if (sides.current().overlaps(sides.baseline())) {
+            Set<TraceId> shared =
+                    now.among(Lists.transform(baseline, WeightedTrace::member), before.copies());
+            baseline.removeIf(one -> shared.contains(one.id()));
+        }
+        return FieldShares.distinctive(paths.fields(), current, baseline)
                 .limit(MAX_FIELDS)
                 .toList();
     }
@@ -58,17 +52,9 @@ final class DifferingAttributes {
     private static List<WeightedTrace> draw(
             Population side, ExamplePaths paths, List<Operation> roots)
             throws InterruptedException {
-        return side.draw(
-                        side.isCounted()
-                                ? side.sizesOf(roots, FieldShares.SAMPLE_SIZE)
-                                : side.sizes(
-                                        2 * FieldShares.SAMPLE_SIZE,
-                                        FieldShares.SAMPLE_SIZE / 5,
-                                        0),
-                        new Sample.Request(
-                                side.selection().spans(paths.filter(), paths.select()),
-                                Optional.of(DetailsHint.CAUSE),
-                                FieldShares.SPANS_PER_TRACE))
-                .traces();
+        int size = FieldShares.SAMPLE_SIZE;
+        var sizes =
+                side.isCounted() ? side.sizesOf(roots, size) : side.sizes(2 * size, size / 5, 0);
+        return side.draw(sizes, paths.request(side.selection(), DetailsHint.CAUSE)).traces();
     }
 }

@@ -1,10 +1,13 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.collect.Sets;
+
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.census.CensusTaker;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.StratumMember;
+import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
@@ -22,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
-import java.util.stream.Collectors;
 
 /**
  * Draws one {@link Sample}. Members are joined from the copies in the samples of blocks, which have
@@ -78,51 +80,28 @@ final class Drawing {
     /** The first members of each stratum; where these are too many, the largest strata give way. */
     static List<Sample.Drawn> choose(
             Population population, ToIntFunction<Stratum> sizes, int shrink) {
-        List<Sample.Drawn> wanted = new ArrayList<>();
-        population
-                .census()
-                .tallies()
-                .forEach(
-                        (stratum, tally) -> {
-                            int size = Math.ceilDiv(sizes.applyAsInt(stratum), shrink);
-                            if (stratum.equals(Stratum.TRACES)) {
-                                // A small block copies a larger share, but then without the parts
-                                // in large ones.
-                                double share = population.uniformShare();
-                                size =
-                                        Math.min(
-                                                size,
-                                                (int)
-                                                        tally.members().stream()
-                                                                .takeWhile(
-                                                                        member ->
-                                                                                member.lot()
-                                                                                        <= share)
-                                                                .count());
-                            }
-                            if (size > 0 && !tally.members().isEmpty()) {
-                                wanted.add(
-                                        new Sample.Drawn(
-                                                        stratum,
-                                                        tally,
-                                                        tally.members(),
-                                                        1,
-                                                        population.weight(stratum))
-                                                .first(size));
-                            }
-                        });
-        wanted.sort(
-                Comparator.comparing((Sample.Drawn one) -> !one.stratum().equals(Stratum.TRACES))
-                        .thenComparingInt(one -> one.members().size()));
         List<Sample.Drawn> chosen = new ArrayList<>();
+        List<Sample.Drawn> wanted = new ArrayList<>();
+        for (Stratum stratum : population.census().tallies().keySet()) {
+            int size = Math.ceilDiv(sizes.applyAsInt(stratum), shrink);
+            Tally tally = population.census().tallies().get(stratum);
+            List<StratumMember> members = size == 0 ? List.of() : tally.members();
+            boolean isUniform = stratum.equals(Stratum.TRACES);
+            if (isUniform) {
+                // A small block copies a larger share, but then without the parts in large ones.
+                double share = population.uniformShare();
+                size = (int) members.stream().takeWhile(m -> m.lot() <= share).limit(size).count();
+            }
+            if (size > 0 && !members.isEmpty()) {
+                var all = new Sample.Drawn(stratum, tally, members, 1, population.weight(stratum));
+                (isUniform ? chosen : wanted).add(all.first(size));
+            }
+        }
+        wanted.sort(Comparator.comparingInt(one -> one.members().size()));
         int left = MAX_MEMBERS / shrink;
-        for (Sample.Drawn one : wanted) {
-            boolean isUniform = one.stratum().equals(Stratum.TRACES);
-            chosen.add(
-                    isUniform
-                            ? one
-                            : one.first(Math.max(1, left / (wanted.size() - chosen.size()))));
-            left -= isUniform ? 0 : chosen.getLast().members().size();
+        for (int i = 0; i < wanted.size(); i++) {
+            chosen.add(wanted.get(i).first(Math.max(1, left / (wanted.size() - i))));
+            left -= chosen.getLast().members().size();
         }
         return chosen;
     }
@@ -133,26 +112,11 @@ final class Drawing {
         }
         LongSummaryStatistics seconds =
                 members.stream().mapToLong(StratumMember::second).summaryStatistics();
-        Selection range = population.selection();
-        Selection traces =
-                new Selection(
-                        request.traces().query(),
-                        Math.min(range.startSeconds(), seconds.getMin()),
-                        Math.max(range.endSeconds(), seconds.getMax()));
+        long start = Math.min(population.selection().startSeconds(), seconds.getMin());
+        long end = Math.max(population.selection().endSeconds(), seconds.getMax());
+        Selection traces = request.traces().during(start, end).byLot(request.details());
         List<TraceMatch> matches =
-                population
-                        .source()
-                        .search(
-                                new TraceSource.Search(
-                                        traces.withHints(
-                                                "order=\"random\""
-                                                        + request.details()
-                                                                .map(hint -> ", " + hint.text())
-                                                                .orElse("")),
-                                        members.size(),
-                                        request.spans()),
-                                members,
-                                copies);
+                population.source().search(traces, request.spans(), members, copies);
         members.forEach(member -> found.remove(member.trace()));
         matches.forEach(trace -> found.put(trace.traceId(), trace));
     }
@@ -163,57 +127,42 @@ final class Drawing {
      */
     private List<Sample.Drawn> completed(List<Sample.Drawn> strata) throws InterruptedException {
         IdentityHashMap<Sample.Drawn, List<StratumMember>> doubtful = new IdentityHashMap<>();
-        strata.forEach(
-                one ->
-                        doubtful.put(
-                                one,
-                                one.members().stream()
-                                        .filter(member -> isDoubtful(one, member))
-                                        .toList()));
+        for (Sample.Drawn one : strata) {
+            doubtful.put(one, one.members().stream().filter(m -> isDoubtful(one, m)).toList());
+        }
         Map<TraceId, StratumMember> lookups = new LinkedHashMap<>();
-        List<Sample.Drawn> errorsFirst =
-                strata.stream()
-                        .sorted(
-                                Comparator.comparing(
-                                        one -> one.stratum().outcome() == Outcome.NO_ERRORS))
-                        .toList();
+        List<Sample.Drawn> errorsFirst = new ArrayList<>(strata);
+        errorsFirst.sort(Comparator.comparing(one -> one.stratum().outcome() == Outcome.NO_ERRORS));
         for (int turn = 0; turn < SMALL_STRATUM; turn++) {
             for (Sample.Drawn one : errorsFirst) {
+                List<StratumMember> some = doubtful.get(one);
                 int wanted =
                         one.tally().count() <= SMALL_STRATUM ? SMALL_STRATUM : LOOKUPS_PER_STRATUM;
-                if (turn < Math.min(wanted, doubtful.get(one).size())
-                        && lookups.size() < MAX_LOOKUPS) {
-                    lookups.put(doubtful.get(one).get(turn).trace(), doubtful.get(one).get(turn));
+                if (turn < Math.min(wanted, some.size()) && lookups.size() < MAX_LOOKUPS) {
+                    lookups.put(some.get(turn).trace(), some.get(turn));
                 }
             }
         }
         search(List.copyOf(lookups.values()), Copies.FIRST);
-        List<Sample.Drawn> completed = new ArrayList<>();
-        for (Sample.Drawn one : strata) {
-            Map<Boolean, List<StratumMember>> isChecked =
-                    doubtful.get(one).stream()
-                            .collect(
-                                    Collectors.partitioningBy(
-                                            member -> lookups.containsKey(member.trace())));
-            boolean isUnknown =
-                    isChecked.get(true).isEmpty()
-                            && !isChecked.get(false).stream()
-                                    .map(StratumMember::trace)
-                                    .allMatch(found::containsKey);
-            if (isUnknown) {
-                population.lacksLookups();
-            }
-            boolean areAsTheyLook =
-                    isChecked.get(true).isEmpty()
-                            ? isUnknown || doubtful.get(one).size() == one.members().size()
-                            : isChecked.get(true).stream()
-                                    .anyMatch(member -> isDoubtful(one, member));
-            completed.add(
-                    areAsTheyLook
-                            ? one
-                            : one.where(Predicate.not(Set.copyOf(isChecked.get(false))::contains)));
+        return strata.stream()
+                .map(one -> checked(one, doubtful.get(one), lookups.keySet()))
+                .toList();
+    }
+
+    private Sample.Drawn checked(
+            Sample.Drawn one, List<StratumMember> doubtful, Set<TraceId> lookups) {
+        List<StratumMember> checked =
+                doubtful.stream().filter(member -> lookups.contains(member.trace())).toList();
+        if (checked.isEmpty() && !doubtful.stream().allMatch(m -> found.containsKey(m.trace()))) {
+            population.lacksLookups();
+            return one;
         }
-        return completed;
+        boolean areAsTheyLook =
+                checked.isEmpty()
+                        ? doubtful.size() == one.members().size()
+                        : checked.stream().anyMatch(member -> isDoubtful(one, member));
+        Set<StratumMember> unchecked = Sets.difference(Set.copyOf(doubtful), Set.copyOf(checked));
+        return areAsTheyLook ? one : one.where(Predicate.not(unchecked::contains));
     }
 
     /** No lookup finds the spans of a recent trace that have not arrived. */

@@ -160,8 +160,7 @@ final class ErrorChange {
     private static double storedErrors(OperationNodes nodes, CallNode.Side side) {
         return visits(nodes, side)
                 .filter(Visit::isOrigin)
-                .mapToDouble(
-                        visit -> visit.weight() / visit.request().trace().details().adjustedCount())
+                .mapToDouble(visit -> visit.request().stored())
                 .sum();
     }
 

@@ -1,11 +1,15 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.tempopb.TraceCause;
 
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -44,8 +48,7 @@ public final class ErrorGroups {
                 new Fragments(population.source().now()).passedOn(errors.all());
         groups = group(errors.all().stream().filter(one -> !passedOn.test(one.error())).toList());
         incompleteRequests =
-                errors.count(
-                        request -> request.trace().details().errors().stream().allMatch(passedOn));
+                errors.count(request -> request.details().errors().stream().allMatch(passedOn));
         UnaryOperator<String> services =
                 ServiceNames.of(population.source(), population.selection(), errors.traces());
         groups.forEach(group -> group.showServices(services));
@@ -90,7 +93,7 @@ public final class ErrorGroups {
         List<ErrorGroup> groups = new ArrayList<>();
         Map<ErrorKey, Integer> messages = new HashMap<>();
         Map<ErrorKey, ErrorGroup> rest = new LinkedHashMap<>();
-        for (ErrorGroup group : sorted(List.copyOf(byKey.values()))) {
+        for (ErrorGroup group : sorted(byKey.values())) {
             ErrorKey others = group.key().withOtherMessages();
             if (messages.merge(others, 1, Integer::sum) <= MAX_MESSAGES_APART) {
                 groups.add(group);
@@ -103,23 +106,17 @@ public final class ErrorGroups {
         return sorted(groups);
     }
 
-    private static List<ErrorGroup> sorted(List<ErrorGroup> groups) {
-        record Counted(ErrorGroup group, long failed, long unhandled, long requests) {}
+    private static List<ErrorGroup> sorted(Collection<ErrorGroup> groups) {
+        Map<ErrorGroup, long[]> ranks = Maps.toMap(groups, ErrorGroups::rankOf);
         return groups.stream()
-                .map(
-                        group ->
-                                new Counted(
-                                        group,
-                                        group.requests(Outcome.FAILED),
-                                        group.requests() - group.requests(Outcome.HANDLED),
-                                        group.requests()))
-                .sorted(
-                        Comparator.comparingLong(Counted::failed)
-                                .thenComparingLong(Counted::unhandled)
-                                .thenComparingLong(Counted::requests)
-                                .reversed())
-                .map(Counted::group)
+                .sorted((a, b) -> Arrays.compare(ranks.get(b), ranks.get(a)))
                 .toList();
+    }
+
+    private static long[] rankOf(ErrorGroup group) {
+        long all = group.requests();
+        long unhandled = all - group.requests(Outcome.HANDLED);
+        return new long[] {group.requests(Outcome.FAILED), unhandled, all};
     }
 
     private ErrorReport report() throws InterruptedException {

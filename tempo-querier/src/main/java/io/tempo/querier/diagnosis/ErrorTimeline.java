@@ -45,16 +45,13 @@ final class ErrorTimeline {
         this.withTrends = withTrends;
         requests = traces(population.storedCensus());
         earlierRequests = traces(earlier)[0];
-        earlier.of(Kind.ERROR)
-                .forEach(
-                        (stratum, tally) ->
-                                earlierErrors.merge(stratum.errorOnly(), tally.count(), Long::sum));
+        for (var error : earlier.of(Kind.ERROR).entrySet()) {
+            earlierErrors.merge(error.getKey().errorOnly(), error.getValue().count(), Long::sum);
+        }
     }
 
     private static double[] traces(Census census) {
-        return census.tallies()
-                .getOrDefault(Stratum.TRACES, new Tally())
-                .bySteps((int) census.plan().steps());
+        return census.traces().bySteps((int) census.plan().steps());
     }
 
     ErrorReport.Group describe(ErrorGroup group) {
@@ -64,7 +61,7 @@ final class ErrorTimeline {
             double[] shares = shares(one);
             for (int step = 0; step < counts.length; step++) {
                 counts[step] += shares[step] * one.weight();
-                stored[step] += shares[step] * one.weight() / one.trace().details().adjustedCount();
+                stored[step] += shares[step] * one.request().stored();
             }
         }
         return group.describe(
@@ -85,18 +82,9 @@ final class ErrorTimeline {
                     .toArray();
         }
         long start = one.error().getStartTimeUnixNano();
+        long second = CensusTaker.secondOf(start, one.error().getEndTimeUnixNano() - start);
         double[] shares = new double[requests.length];
-        shares[
-                        (int)
-                                population
-                                        .census()
-                                        .plan()
-                                        .stepOf(
-                                                CensusTaker.secondOf(
-                                                        start,
-                                                        one.error().getEndTimeUnixNano()
-                                                                - start))] =
-                1;
+        shares[(int) population.census().plan().stepOf(second)] = 1;
         return shares;
     }
 

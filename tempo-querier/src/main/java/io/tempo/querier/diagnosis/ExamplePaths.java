@@ -8,6 +8,7 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.columns.SpanParents;
 import io.tempo.core.columns.SpanTable;
@@ -27,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -113,11 +115,14 @@ final class ExamplePaths {
         }
     }
 
-    /** The TraceQL filter for the spans of the operations. */
-    String filter() {
-        return operations.stream()
-                .limit(MAX_OPERATIONS)
-                .collect(Collectors.joining(") || (", "{ (", ") }"));
+    /** A search for the spans of the operations in some traces, with their fields. */
+    Sample.Request request(Selection traces, DetailsHint details) {
+        String filter =
+                operations.stream()
+                        .limit(MAX_OPERATIONS)
+                        .collect(Collectors.joining(") || (", "{ (", ") }"));
+        return new Sample.Request(
+                traces.spans(filter, select()), Optional.of(details), FieldShares.SPANS_PER_TRACE);
     }
 
     /** The TraceQL stage that selects the service and the fields. */

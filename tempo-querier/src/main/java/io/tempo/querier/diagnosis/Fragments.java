@@ -31,7 +31,7 @@ final class Fragments {
     }
 
     boolean isRecent(TraceMatch trace) {
-        return Figures.unixMillis(trace.startNanos() + trace.durationNanos()) >= recentMillis;
+        return Figures.unixMillis(endNanos(trace)) >= recentMillis;
     }
 
     /**
@@ -52,11 +52,8 @@ final class Fragments {
                 begun.merge(ErrorKey.of(one.error()), one.weight(), Double::sum);
             }
         }
-        passedOn.entrySet()
-                .removeIf(
-                        call ->
-                                begun.getOrDefault(call.getKey(), 0.0)
-                                        > LOST_SHARE * call.getValue());
+        passedOn.keySet()
+                .removeIf(key -> begun.getOrDefault(key, 0.0) > LOST_SHARE * passedOn.get(key));
         return error -> error.getLacksCallee() && passedOn.containsKey(ErrorKey.of(error));
     }
 
@@ -74,16 +71,15 @@ final class Fragments {
                 traces.stream()
                         .map(WeightedTrace::trace)
                         .filter(this::lacksParent)
-                        .mapToLong(trace -> trace.startNanos() + trace.durationNanos())
+                        .mapToLong(Fragments::endNanos)
                         .min()
                         .orElse(Long.MAX_VALUE);
         List<WeightedTrace> earlier =
-                traces.stream()
-                        .filter(
-                                one ->
-                                        one.trace().startNanos() + one.trace().durationNanos()
-                                                < firstFragment)
-                        .toList();
+                traces.stream().filter(one -> endNanos(one.trace()) < firstFragment).toList();
         return 2 * earlier.size() >= traces.size() ? earlier : traces;
+    }
+
+    private static long endNanos(TraceMatch trace) {
+        return trace.startNanos() + trace.durationNanos();
     }
 }

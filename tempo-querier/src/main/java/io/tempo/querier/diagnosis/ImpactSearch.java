@@ -2,15 +2,12 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.census.Stratum;
-import io.tempo.core.search.TraceMatch;
 
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
@@ -29,38 +26,25 @@ final class ImpactSearch {
     }
 
     ErrorImpact run(ErrorReport.Group described) throws InterruptedException {
-
         ExamplePaths paths = paths();
         Set<Stratum> strata = group.strata();
+        int size = FieldShares.SAMPLE_SIZE;
         List<WeightedTrace> hit =
-                sample(
-                        population,
-                        stratum -> strata.contains(stratum) ? FieldShares.SAMPLE_SIZE : 0,
-                        group.filter(),
-                        paths,
-                        group::isIn);
+                sample(population, one -> strata.contains(one) ? size : 0, group.filter(), paths);
+        hit.removeIf(one -> !group.isIn(one.trace()));
         // Not within the selection, which often has only failed requests.
         Population all = population.everything();
         List<Operation> roots =
                 group.occurrences().stream().map(ErrorGroup.Occurrence::root).distinct().toList();
         List<WeightedTrace> others =
-                sample(
-                        all,
-                        all.sizesOf(roots, FieldShares.SAMPLE_SIZE),
-                        group.requestFilter(),
-                        paths,
-                        Predicate.not(group::isIn));
-        List<ErrorImpact.Field> fields =
-                FieldShares.compare(paths.fields(), hit, others).stream()
-                        .sorted(Comparator.comparing(field -> !field.distinctive()))
-                        .toList();
+                sample(all, all.sizesOf(roots, size), group.requestFilter(), paths);
+        others.removeIf(one -> group.isIn(one.trace()));
+        List<ErrorImpact.Field> fields = FieldShares.compare(paths.fields(), hit, others);
+        fields.sort(Comparator.comparing(field -> !field.distinctive()));
+        SampleSize sample = SampleSize.of(hit);
+        String text = text(described, sample, fields);
         return new ErrorImpact(
-                described,
-                text(described, SampleSize.of(hit), fields),
-                SampleSize.of(hit),
-                SampleSize.of(others),
-                fields,
-                population.warnings());
+                described, text, sample, SampleSize.of(others), fields, population.warnings());
     }
 
     /** From the newest example of each root operation, then from other new ones. */
@@ -83,24 +67,11 @@ final class ImpactSearch {
     }
 
     private static List<WeightedTrace> sample(
-            Population traces,
-            ToIntFunction<Stratum> sizes,
-            String filter,
-            ExamplePaths paths,
-            Predicate<TraceMatch> wanted)
+            Population traces, ToIntFunction<Stratum> sizes, String filter, ExamplePaths paths)
             throws InterruptedException {
-        Selection spans = traces.selection().spans(filter).spans(paths.filter(), paths.select());
-        return traces
-                .draw(
-                        sizes,
-                        new Sample.Request(
-                                spans,
-                                Optional.of(DetailsHint.ERRORS),
-                                FieldShares.SPANS_PER_TRACE))
-                .traces()
-                .stream()
-                .filter(one -> wanted.test(one.trace()))
-                .toList();
+        Sample.Request request =
+                paths.request(traces.selection().spans(filter), DetailsHint.ERRORS);
+        return new ArrayList<>(traces.draw(sizes, request).traces());
     }
 
     private static String text(

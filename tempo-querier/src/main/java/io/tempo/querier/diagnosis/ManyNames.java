@@ -3,15 +3,14 @@ package io.tempo.querier.diagnosis;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 
-import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 /** Warns of span names with a part that differs from request to request, and is not masked. */
 final class ManyNames {
@@ -36,31 +35,23 @@ final class ManyNames {
         Map<String, Multiset<String>> names = new TreeMap<>();
         Multiset<String> requests = HashMultiset.create();
         for (WeightedTrace one : traces) {
-            if (one.trace().details().cause().filter(TraceCause::getLacksRoute).isPresent()) {
+            if (one.details().cause().filter(TraceCause::getLacksRoute).isPresent()) {
                 continue;
             }
-            one.trace().details().calls().stream()
-                    .collect(
-                            Collectors.groupingBy(
-                                    TraceCall::getServiceName,
-                                    Collectors.mapping(TraceCall::getName, Collectors.toSet())))
-                    .forEach(
-                            (service, own) -> {
-                                requests.add(service);
-                                names.computeIfAbsent(service, _ -> HashMultiset.create())
-                                        .addAll(own);
-                            });
+            List<Operation> own = one.calls().stream().map(Operation::of).distinct().toList();
+            own.stream().map(Operation::service).distinct().forEach(requests::add);
+            for (Operation call : own) {
+                names.computeIfAbsent(call.service(), _ -> HashMultiset.create()).add(call.name());
+            }
         }
-        return names.entrySet().stream()
-                .filter(
-                        one ->
-                                rare(one.getValue()).size()
-                                        >= Math.max(
-                                                MIN_NAMES,
-                                                MIN_SHARE * requests.count(one.getKey())))
-                .limit(MAX_WARNINGS)
-                .map(one -> text(shown.apply(one.getKey()), rare(one.getValue())))
-                .toList();
+        List<String> warnings = new ArrayList<>();
+        for (String service : names.keySet()) {
+            List<String> rare = rare(names.get(service));
+            if (rare.size() >= Math.max(MIN_NAMES, MIN_SHARE * requests.count(service))) {
+                warnings.add(text(shown.apply(service), rare));
+            }
+        }
+        return warnings.stream().limit(MAX_WARNINGS).toList();
     }
 
     private static List<String> rare(Multiset<String> names) {

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
@@ -34,24 +35,19 @@ final class Occurrences {
     Occurrences(Population population) throws InterruptedException {
         // After a scan, the members cost little more.
         int size = population.isScanned() ? Integer.MAX_VALUE : MEMBERS;
+        var request = Sample.Request.of(population.selection().everything(), DetailsHint.ERRORS);
+        ToIntFunction<Stratum> sizes = stratum -> stratum.kind() == Stratum.Kind.ERROR ? size : 0;
         Sample sample =
-                population.isCounted()
-                        ? population.draw(
-                                stratum -> stratum.kind() == Stratum.Kind.ERROR ? size : 0,
-                                Sample.Request.of(
-                                        population.selection().everything(), DetailsHint.ERRORS))
-                        : population.matches();
+                population.isCounted() ? population.draw(sizes, request) : population.matches();
         for (Sample.Drawn drawn : sample.of(Stratum.Kind.ERROR)) {
             List<Occurrence> own =
                     drawn.members().stream()
                             .flatMap(member -> errorOf(sample, drawn, member))
                             .toList();
+            boolean areAll = population.isCounted() && own.size() == drawn.members().size();
             boolean isExact =
                     drawn.stratum().adjustedCount() == 1
-                            && (drawn.isComplete()
-                                    || (population.isCounted()
-                                            && own.size() == drawn.members().size()
-                                            && areAlike(own)));
+                            && (drawn.isComplete() || (areAll && areAlike(own)));
             own.forEach(one -> all.add(new Occurrence(one.request(), one.error(), drawn, isExact)));
         }
         all.stream()
@@ -65,8 +61,7 @@ final class Occurrences {
         if (trace == null) {
             return Stream.empty();
         }
-        WeightedTrace request =
-                new WeightedTrace(trace, drawn.weight(member) * trace.details().adjustedCount());
+        WeightedTrace request = WeightedTrace.of(trace, drawn.weight(member));
         return trace.details().errors().stream()
                 .filter(
                         error ->
@@ -76,17 +71,12 @@ final class Occurrences {
     }
 
     private static boolean areAlike(List<Occurrence> some) {
-        return some.stream()
-                        .map(
-                                one ->
-                                        List.of(
-                                                ErrorKey.of(one.error()),
-                                                one.request().outcome(),
-                                                one.outcome(),
-                                                isFirst(one)))
-                        .distinct()
-                        .count()
-                == 1;
+        return some.stream().map(Occurrences::traitsOf).distinct().count() == 1;
+    }
+
+    private static List<Object> traitsOf(Occurrence one) {
+        return List.of(
+                ErrorKey.of(one.error()), one.request().outcome(), one.outcome(), isFirst(one));
     }
 
     private static boolean isFirst(Occurrence one) {

@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.census.Stratum;
+import io.tempo.core.tempopb.TraceCall;
 
 import java.util.function.UnaryOperator;
 
@@ -13,6 +14,15 @@ import java.util.function.UnaryOperator;
  *     between the two services
  */
 record Operation(String service, String name, String peer, boolean isEdge) {
+
+    /** A span that calls nobody, or whose peer does not matter. */
+    Operation(String service, String name) {
+        this(service, name, "", false);
+    }
+
+    static Operation of(TraceCall call) {
+        return new Operation(call.getServiceName(), call.getName());
+    }
 
     /** With other names for its services. */
     Operation shown(UnaryOperator<String> services) {

@@ -14,7 +14,6 @@ import io.tempo.core.names.Masks;
 import io.tempo.core.names.Operations;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;
-import io.tempo.core.traceql.metrics.TimeAxis;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -136,23 +135,12 @@ public record OperationValues(
         if (!population.isCounted()) {
             // Only the side's own sample has been tested against its query.
             Set<TraceId> uniform = side.representatives();
-            return Population.membersOf(
-                    side.traces().stream()
-                            .filter(one -> uniform.contains(one.trace().traceId()))
-                            .filter(
-                                    one ->
-                                            one.trace().details().calls().stream()
-                                                    .anyMatch(
-                                                            call ->
-                                                                    call.getServiceName()
-                                                                                    .equals(
-                                                                                            entry
-                                                                                                    .service())
-                                                                            && call.getName()
-                                                                                    .equals(
-                                                                                            entry
-                                                                                                    .name())))
-                            .toList());
+            Operation wanted = new Operation(entry.service(), entry.name());
+            return side.traces().stream()
+                    .filter(one -> uniform.contains(one.id()))
+                    .filter(one -> one.calls().stream().map(Operation::of).anyMatch(wanted::equals))
+                    .map(WeightedTrace::member)
+                    .toList();
         }
         List<Sample.Drawn> strata =
                 Drawing.choose(population, population.sizesOf(List.of(entry), TRACES), 1);
@@ -169,8 +157,7 @@ public record OperationValues(
         }
         if (other != null && other.population().selection().overlaps(population.selection())) {
             members.keySet()
-                    .removeAll(
-                            other.population().amongMembers(members.values(), population.copies()));
+                    .removeAll(other.population().among(members.values(), population.copies()));
         }
         return List.copyOf(members.values());
     }
@@ -184,19 +171,11 @@ public record OperationValues(
         if (traces.isEmpty()) {
             return List.of();
         }
+        String query =
+                "%s | compare(%s, %d)"
+                        .formatted(filterOf(pair), filterOf(pair.subList(0, 1)), MAX_VALUES);
         var answer =
-                side.source()
-                        .metrics(
-                                "%s | compare(%s, %d)"
-                                        .formatted(
-                                                filterOf(pair),
-                                                filterOf(pair.subList(0, 1)),
-                                                MAX_VALUES),
-                                TimeAxis.instant(
-                                        side.selection().nanos().min(),
-                                        side.selection().nanos().max() + 1),
-                                traces,
-                                side.copies());
+                side.source().metrics(query, side.selection().instant(), traces, side.copies());
         warnings.addAll(answer.warnings());
         return answer.series();
     }
@@ -226,11 +205,9 @@ public record OperationValues(
                 }
             }
         }
-        List<Field> fields = new ArrayList<>();
-        totals.forEach(
-                (key, spans) ->
-                        fields.add(new Field(key, spans, values.getOrDefault(key, List.of()))));
-        return fields;
+        return totals.keySet().stream()
+                .map(key -> new Field(key, totals.get(key), values.getOrDefault(key, List.of())))
+                .toList();
     }
 
     private static Value valueOf(KeyValue label, long spans) {

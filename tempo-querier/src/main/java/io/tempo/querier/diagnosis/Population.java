@@ -128,6 +128,10 @@ public final class Population {
         this.stored = stored == null ? this : stored;
     }
 
+    private Population counted(Census other, Basis counted, Weights each) {
+        return new Population(source, selection, other, counted, each, stored);
+    }
+
     /** Counts some kinds of strata, in steps of a length. */
     public static Population of(
             TraceSource source, Selection selection, long stepSeconds, Kind... kinds)
@@ -150,7 +154,7 @@ public final class Population {
         if (census.tallies().isEmpty()) {
             return all;
         }
-        long traces = census.of(Kind.TRACE).values().stream().mapToLong(Tally::count).sum();
+        long traces = census.count(Kind.TRACE);
         if (source.isSmall(wanted, traces)) {
             return all.scanned();
         }
@@ -164,13 +168,8 @@ public final class Population {
         int limit = Math.clamp(source.maxFound(), EXAMINED_TRACES + 1, COUNTED_TRACES);
         List<StratumMember> found = source.find(selection, limit);
         if (found.size() <= EXAMINED_TRACES) {
-            return new Population(
-                    source,
-                    selection,
-                    source.census(census.plan(), selection.query(), found),
-                    Basis.FOUND,
-                    Weights.NONE,
-                    stored);
+            Census exact = source.census(census.plan(), selection.query(), found);
+            return counted(exact, Basis.FOUND, Weights.NONE);
         }
         double each = found.size() < limit ? 1 : 1 / found.getLast().lot();
         List<StratumMember> examined = found.subList(0, EXAMINED_TRACES);
@@ -193,13 +192,8 @@ public final class Population {
             // Failed traces have their own weight then, and the others stand for exactly the rest.
             others = Math.max(errors, (double) (found.size() - failed.size()) / (double) healthy);
         }
-        return new Population(
-                source,
-                selection,
-                both,
-                Basis.FOUND,
-                new Weights(each * others, each * errors, rare.keySet(), false),
-                stored);
+        return counted(
+                both, Basis.FOUND, new Weights(each * others, each * errors, rare.keySet(), false));
     }
 
     /** The matches of each error of which the sample has all traces, as far as these are few. */
@@ -256,15 +250,11 @@ public final class Population {
 
     /** The same traces with an exact census, at a cost that grows with the data. */
     Population scanned() throws InterruptedException {
-        return isScanned()
-                ? this
-                : new Population(
-                        source,
-                        selection,
-                        source.census(census.plan(), Optional.of(selection.query())),
-                        Basis.SCANNED,
-                        Weights.NONE,
-                        stored);
+        if (isScanned()) {
+            return this;
+        }
+        Census exact = source.census(census.plan(), Optional.of(selection.query()));
+        return counted(exact, Basis.SCANNED, Weights.NONE);
     }
 
     /** All traces of the same time. */
@@ -341,60 +331,38 @@ public final class Population {
      */
     public ToIntFunction<Stratum> sizes(int traces, int errors, int entries) {
         Optional<String> service = isCounted() ? Optional.empty() : selection.service();
-        boolean hasEntries =
-                census.of(Kind.ENTRY).keySet().stream()
-                        .anyMatch(
-                                one -> service.equals(Optional.of(Services.nameIn(one.service()))));
+        Predicate<Stratum> isOwn =
+                one -> service.equals(Optional.of(Services.nameIn(one.service())));
+        boolean hasEntries = census.of(Kind.ENTRY).keySet().stream().anyMatch(isOwn);
         return stratum ->
                 switch (stratum.kind()) {
                     case TRACE -> hasEntries ? traces / 4 : traces;
                     case ERROR ->
                             errors > 0 && isRare() ? TESTED_MEMBERS + EXAMINED_TRACES : errors;
-                    case ENTRY ->
-                            !hasEntries
-                                    ? entries
-                                    : service.equals(
-                                                    Optional.of(Services.nameIn(stratum.service())))
-                                            ? traces / 4
-                                            : 0;
+                    case ENTRY -> !hasEntries ? entries : isOwn.test(stratum) ? traces / 4 : 0;
                     case REQUEST, DOUBTFUL, INNER, ORPHAN, UNANSWERED -> 0;
                 };
     }
 
     /** About so many traces that have any of some operations, as far as these are entries. */
     ToIntFunction<Stratum> sizesOf(Collection<Operation> operations, int traces) {
-        Set<Stratum> strata =
-                Maps.filterKeys(
-                                census.of(Kind.ENTRY),
-                                stratum -> operations.stream().anyMatch(one -> one.isOf(stratum)))
-                        .keySet();
-        double all =
-                strata.stream().mapToLong(stratum -> census.tallies().get(stratum).count()).sum();
-        Map<Stratum, Integer> sizes =
-                Maps.toMap(
-                        strata,
-                        stratum ->
-                                (int)
-                                        Math.ceil(
-                                                traces
-                                                        * (double)
-                                                                census.tallies()
-                                                                        .get(stratum)
-                                                                        .count()
-                                                        / all));
-        // A top span whose parent is missing may be no entry.
-        return stratum ->
-                sizes.isEmpty() && stratum.equals(Stratum.TRACES)
-                        ? traces
-                        : sizes.getOrDefault(stratum, 0);
+        Map<Stratum, Long> counts =
+                new HashMap<>(Maps.transformValues(census.of(Kind.ENTRY), Tally::count));
+        counts.keySet()
+                .removeIf(stratum -> operations.stream().noneMatch(one -> one.isOf(stratum)));
+        if (counts.isEmpty()) {
+            // A top span whose parent is missing may be no entry.
+            return stratum -> stratum.equals(Stratum.TRACES) ? traces : 0;
+        }
+        long all = counts.values().stream().mapToLong(Long::longValue).sum();
+        return stratum -> (int) Math.ceilDiv(traces * counts.getOrDefault(stratum, 0L), all);
     }
 
     /** All places have copies of the traces whose lot is at most this. */
     double uniformShare() {
         return isScanned()
                 ? 1
-                : census.of(Kind.TRACE).values().stream()
-                        .flatMap(tally -> tally.members().stream())
+                : census.traces().members().stream()
                         .mapToDouble(StratumMember::limit)
                         .min()
                         .orElse(0);
@@ -415,34 +383,14 @@ public final class Population {
     }
 
     /** Those of some traces, from any sample, that the selection has. */
-    Set<TraceId> among(List<WeightedTrace> traces, Copies copies) throws InterruptedException {
-        return amongMembers(membersOf(traces), copies);
-    }
-
-    static List<StratumMember> membersOf(Collection<WeightedTrace> traces) {
-        return traces.stream()
-                .map(
-                        one ->
-                                new StratumMember(
-                                        one.trace().traceId(),
-                                        0,
-                                        Figures.unixMillis(one.trace().startNanos()) / 1000))
-                .toList();
-    }
-
-    Set<TraceId> amongMembers(Collection<StratumMember> members, Copies copies)
+    Set<TraceId> among(Collection<StratumMember> members, Copies copies)
             throws InterruptedException {
-        return members.isEmpty()
-                ? Set.of()
-                : source
-                        .search(
-                                new TraceSource.Search(
-                                        selection.withHints("order=\"random\""), members.size(), 1),
-                                members,
-                                copies)
-                        .stream()
-                        .map(TraceMatch::traceId)
-                        .collect(Collectors.toSet());
+        if (members.isEmpty()) {
+            return Set.of();
+        }
+        return source.search(selection.byLot(Optional.empty()), 1, members, copies).stream()
+                .map(TraceMatch::traceId)
+                .collect(Collectors.toSet());
     }
 
     /** What could not be read so far, and what the census could not tell apart. */

@@ -66,7 +66,7 @@ final class RequestRates {
     /** The requests that were seen: all stored ones if they were counted, else the drawn ones. */
     private static double evidence(CallNode root, CallNode.Side side, Traffic traffic) {
         return traffic.population().isCounted()
-                ? root.total(side, visit -> 1 / visit.request().trace().details().adjustedCount())
+                ? root.total(side, visit -> 1 / visit.request().details().adjustedCount())
                 : root.requests(side);
     }
 

@@ -1,6 +1,5 @@
 package io.tempo.querier.diagnosis;
 
-import com.google.common.collect.ImmutableMap;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Table;
 import com.google.common.collect.TreeBasedTable;
@@ -16,6 +15,9 @@ import io.tempo.core.census.Tally;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.tempopb.TraceRequest;
 
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -65,21 +67,13 @@ public final class Requests {
 
         for (Sample.Drawn all : sample.strata()) {
             Sample.Drawn drawn = sample.settled(all);
-            List<StratumMember> tops =
-                    drawn.members().stream()
-                            .filter(
-                                    member ->
-                                            isRequestOf(
-                                                    drawn.stratum(),
-                                                    sample.found().get(member.trace())))
-                            .toList();
+            List<StratumMember> tops = new ArrayList<>(drawn.members());
+            tops.removeIf(one -> !isRequestOf(drawn.stratum(), sample.found().get(one.trace())));
             if (!tops.isEmpty()) {
-                add(
-                        drawn.stratum(),
-                        drawn.tally(),
-                        tops.stream().mapToDouble(drawn::weight).sum()
-                                / (double) drawn.tally().count(),
-                        tops.size() == drawn.members().size() || drawn.isComplete());
+                double requests = tops.stream().mapToDouble(drawn::weight).sum();
+                double share = requests / (double) drawn.tally().count();
+                boolean isExact = tops.size() == drawn.members().size() || drawn.isComplete();
+                add(drawn.stratum(), drawn.tally(), share, isExact);
             }
         }
     }
@@ -98,28 +92,20 @@ public final class Requests {
     private void add(Stratum stratum, Tally tally, double share, boolean isExact) {
         double weight = share * stratum.adjustedCount();
         lacksRoots |= stratum.kind() == Kind.DOUBTFUL && !hasRoot(stratum);
-        tally.cells()
-                .forEach(
-                        (step, bin, count) ->
-                                add(step, bin, stratum.outcome(), weight * (double) count));
-        total =
-                total.plus(
-                        Count.of(
-                                weight * (double) tally.count(),
-                                isExact && stratum.adjustedCount() == 1));
+        Outcome outcome = stratum.outcome();
+        tally.cells().forEach((step, bin, more) -> add(step, bin, outcome, weight * (double) more));
+        double requests = weight * (double) tally.count();
+        total = total.plus(Count.of(requests, isExact && stratum.adjustedCount() == 1));
     }
 
     private void add(WeightedTrace one) {
-        TraceRequest request = one.trace().details().request();
+        TraceRequest request = one.details().request();
         CensusPlan plan = population.census().plan();
         long second = Figures.unixMillis(request.getStartTimeUnixNano()) / 1000;
         if (!request.getBackground() && plan.covers(second)) {
             lacksRoots |= !request.getName().isEmpty();
-            add(
-                    plan.stepOf(second),
-                    Cells.binOf(request.getDurationNanos()),
-                    one.outcome(),
-                    one.weight());
+            int bin = Cells.binOf(request.getDurationNanos());
+            add(plan.stepOf(second), bin, one.outcome(), one.weight());
             total = total.plus(Count.of(one.weight(), one.weight() == 1));
         }
     }
@@ -133,42 +119,31 @@ public final class Requests {
     private RequestReport report(Occurrences errors) {
         Count failed = errors.count(Outcome.FAILED);
         Count withErrors = errors.count(one -> one.outcome() != Outcome.BACKGROUND);
-        Map<String, Count> figures =
-                ImmutableMap.of(
-                        "requests",
-                        total,
-                        "failedRequests",
-                        failed,
-                        "requestsWithErrors",
-                        withErrors,
-                        "cells",
-                        total);
+        Map<String, Count> figures = new LinkedHashMap<>();
+        figures.put("requests", total);
+        figures.put("failedRequests", failed);
+        figures.put("requestsWithErrors", withErrors);
+        figures.put("cells", total);
+        // If only some of the traces were searched for errors, the others may have some.
+        figures.values().removeIf(one -> !one.isEstimate() && population.weight(Kind.ERROR) <= 1);
+        List<RequestReport.Cell> shown = new ArrayList<>();
+        for (var cell : cells.cellSet()) {
+            long[] counts = Arrays.stream(cell.getValue()).mapToLong(Math::round).toArray();
+            shown.add(
+                    new RequestReport.Cell(
+                            cell.getRowKey(), cell.getColumnKey(), counts[0], counts[1]));
+        }
+        shown.removeIf(cell -> cell.requests() <= 0);
         CensusPlan plan = population.census().plan();
         return new RequestReport(
                 total.rounded(),
                 failed.rounded(),
                 withErrors.rounded(),
                 lacksRoots,
-                // If only some of the traces were searched for errors, the others may have some.
-                List.copyOf(
-                        Maps.filterValues(
-                                        figures,
-                                        one ->
-                                                one.isEstimate()
-                                                        || population.weight(Kind.ERROR) > 1)
-                                .keySet()),
+                List.copyOf(figures.keySet()),
                 1000 * plan.startSecond(),
                 1000 * plan.stepSeconds(),
-                cells.cellSet().stream()
-                        .map(
-                                cell ->
-                                        new RequestReport.Cell(
-                                                cell.getRowKey(),
-                                                cell.getColumnKey(),
-                                                Math.round(cell.getValue()[0]),
-                                                Math.round(cell.getValue()[1])))
-                        .filter(cell -> cell.requests() > 0)
-                        .toList(),
+                shown,
                 population.warnings());
     }
 }

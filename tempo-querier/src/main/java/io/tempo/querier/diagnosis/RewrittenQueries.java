@@ -63,7 +63,7 @@ final class RewrittenQueries {
         Map<String, String> kinds = new HashMap<>();
         SetMultimap<Place, Query> queries = HashMultimap.create();
         for (WeightedTrace request : requests) {
-            List<TraceCall> calls = request.trace().details().calls();
+            List<TraceCall> calls = request.calls();
             for (TraceCall call : calls) {
                 String kind = kinds.computeIfAbsent(call.getName(), name -> kindOf(name, likeness));
                 if (!kind.isEmpty() && call.getParent() > 0) {

@@ -39,7 +39,8 @@ public record Sample(
             int spans,
             BiPredicate<TraceMatch, StratumMember> isUnanswered) {
 
-        Request(Selection traces, Optional<DetailsHint> details, int spans) {
+        /** A search that looks for no answers to calls. */
+        public Request(Selection traces, Optional<DetailsHint> details, int spans) {
             this(traces, details, spans, (_, _) -> false);
         }
 
@@ -155,20 +156,15 @@ public record Sample(
     public List<WeightedTrace> traces() {
         Map<TraceId, Double> weights = new HashMap<>();
         for (Drawn one : strata) {
-
-            one.members.stream()
-                    .filter(member -> plan.covers(member.second()))
-                    .forEach(
-                            member -> weights.merge(member.trace(), one.weight(member), Math::min));
+            for (StratumMember member : one.members) {
+                if (plan.covers(member.second()) && found.containsKey(member.trace())) {
+                    weights.merge(member.trace(), one.weight(member), Math::min);
+                }
+            }
         }
         return weights.keySet().stream()
-                .filter(found::containsKey)
                 .sorted(Comparator.comparingDouble(TraceOrder::shareUpTo))
-                .map(
-                        id ->
-                                new WeightedTrace(
-                                        found.get(id),
-                                        weights.get(id) * found.get(id).details().adjustedCount()))
+                .map(id -> WeightedTrace.of(found.get(id), weights.get(id)))
                 .toList();
     }
 }

@@ -3,7 +3,8 @@ package io.tempo.querier.diagnosis;
 import com.google.common.collect.Maps;
 
 import io.tempo.core.census.Census;
-import io.tempo.core.census.Stratum;
+import io.tempo.core.census.CensusPlan;
+import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.Tally;
 
 import java.util.Map;
@@ -23,20 +24,13 @@ public record SamplingReport(int traces, long withThreshold) {
     /** Counts the traces. */
     public static SamplingReport of(TraceSource source, Selection selection)
             throws InterruptedException {
-        Census census =
-                source.census(
-                        selection.plan(
-                                selection.seconds(),
-                                Map.of(Stratum.Kind.TRACE, 0, Stratum.Kind.ENTRY, 0)),
-                        Optional.of(selection.query()).filter(_ -> !selection.isEverything()));
-        int traces = (int) Math.min(TRACES, count(census.of(Stratum.Kind.TRACE)));
-        Map<Stratum, Tally> entries = census.of(Stratum.Kind.ENTRY);
-        long weighted = count(Maps.filterKeys(entries, stratum -> stratum.adjustedCount() > 1));
+        CensusPlan plan = selection.plan(selection.seconds(), Map.of(Kind.TRACE, 0, Kind.ENTRY, 0));
+        var query = Optional.of(selection.query()).filter(_ -> !selection.isEverything());
+        Census census = source.census(plan, query);
+        int traces = (int) Math.min(TRACES, census.count(Kind.TRACE));
+        var sampled = Maps.filterKeys(census.of(Kind.ENTRY), one -> one.adjustedCount() > 1);
+        long weighted = sampled.values().stream().mapToLong(Tally::count).sum();
         return new SamplingReport(
-                traces, Math.ceilDiv(traces * weighted, Math.max(1, count(entries))));
-    }
-
-    private static long count(Map<Stratum, Tally> strata) {
-        return strata.values().stream().mapToLong(Tally::count).sum();
+                traces, Math.ceilDiv(traces * weighted, Math.max(1, census.count(Kind.ENTRY))));
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis;
 
+import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.columns.Bounds;
@@ -12,7 +13,9 @@ import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
+import io.tempo.core.traceql.metrics.TimeAxis;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -65,23 +68,20 @@ public record Selection(String query, long startSeconds, long endSeconds) {
      * @throws TraceQlException if the query cannot be an operand
      */
     public Selection spans(String filter, String stages) {
-        if (query.equals(ALL)) {
-            return new Selection(filter + stages, startSeconds, endSeconds);
+        if (isEverything()) {
+            return withQuery(filter + stages);
         }
-        String spans =
-                Stream.of("((%1$s) && %2$s) | %2$s%3$s", "(%s) && (%s%s)")
-                        .map(form -> form.formatted(query, filter, stages))
-                        .filter(Selection::parses)
-                        .findFirst()
-                        .orElseThrow(
-                                () ->
-                                        new TraceQlException(
-                                                TraceQlException.Kind.UNSUPPORTED,
-                                                new Position(1, 1, 1),
-                                                "this query cannot be combined with another: write"
-                                                        + " it as one pipeline, such as { … } |"
-                                                        + " count() > 1"));
-        return new Selection(spans, startSeconds, endSeconds);
+        for (String form : List.of("((%1$s) && %2$s) | %2$s%3$s", "(%s) && (%s%s)")) {
+            String spans = form.formatted(query, filter, stages);
+            if (parses(spans)) {
+                return withQuery(spans);
+            }
+        }
+        throw new TraceQlException(
+                TraceQlException.Kind.UNSUPPORTED,
+                new Position(1, 1, 1),
+                "this query cannot be combined with another: write it as one pipeline, such as"
+                        + " { … } | count() > 1");
     }
 
     /** Whether {@link #spans} can use the query as an operand. */
@@ -98,9 +98,32 @@ public record Selection(String query, long startSeconds, long endSeconds) {
         }
     }
 
-    /** The selection as a search with hints; nothing can be added to that. */
-    Selection withHints(String hints) {
-        return new Selection(query + " with (" + hints + ")", startSeconds, endSeconds);
+    /** The selection as a search in the order of lots; nothing can be added to that. */
+    Selection byLot(Optional<DetailsHint> details) {
+        String more = details.map(hint -> ", " + hint.text()).orElse("");
+        return withQuery(query + " with (order=\"random\"" + more + ")");
+    }
+
+    /** Another query in the same time. */
+    public Selection withQuery(String other) {
+        return new Selection(other, startSeconds, endSeconds);
+    }
+
+    /** The same query from one second to another. */
+    public Selection during(long start, long end) {
+        return new Selection(query, start, end);
+    }
+
+    /** An axis with the steps of its census. */
+    public TimeAxis axis(long stepSeconds) {
+        long step = TimeUnit.SECONDS.toNanos(stepSeconds);
+        long end = nanos().min() + step * Math.ceilDiv(seconds(), stepSeconds);
+        return new TimeAxis(nanos().min(), end, step, true);
+    }
+
+    /** An axis with one interval for its whole time. */
+    public TimeAxis instant() {
+        return TimeAxis.instant(nanos().min(), nanos().max() + 1);
     }
 
     /** All traces in the same time. */
@@ -116,24 +139,16 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     /** A {@code service.name} that each of the traces has, if the query says so. */
     Optional<String> service() {
         String field = TraceQl.parseAttribute("resource.service.name").text();
-        return conditions()
-                .flatMap(
-                        condition ->
-                                condition
-                                                        instanceof
-                                                        FieldExpression.BinaryOperation(
-                                                                Operator operator,
-                                                                FieldExpression left,
-                                                                FieldExpression.Literal(
-                                                                        Static.StringValue(
-                                                                                String name),
-                                                                        _),
-                                                                _)
-                                                && operator == Operator.EQUAL
-                                                && left.text().equals(field)
-                                        ? Stream.of(name)
-                                        : Stream.empty())
-                .findFirst();
+        for (FieldExpression condition : conditions().toList()) {
+            if (condition instanceof FieldExpression.BinaryOperation test
+                    && test.operator() == Operator.EQUAL
+                    && test.left().text().equals(field)
+                    && test.right()
+                            instanceof FieldExpression.Literal(Static.StringValue name, _)) {
+                return Optional.of(name.value());
+            }
+        }
+        return Optional.empty();
     }
 
     /** Whether the query asks about errors, so that the traces without any matter little. */
@@ -166,8 +181,7 @@ public record Selection(String query, long startSeconds, long endSeconds) {
 
     /** The same query in so many seconds before this time. */
     Selection before(long seconds) {
-        return new Selection(
-                query, Math.max(0, startSeconds - seconds), Math.max(0, startSeconds - 1));
+        return during(Math.max(0, startSeconds - seconds), Math.max(0, startSeconds - 1));
     }
 
     /** The length of the time range; at least 1. */

@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis;
 
+import io.tempo.core.census.Census;
+import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.names.Services;
 import io.tempo.core.tempopb.TraceCall;
@@ -23,17 +25,14 @@ final class ServiceNames {
             throws InterruptedException {
         Set<String> services =
                 traces.stream()
-                        .flatMap(one -> one.trace().details().calls().stream())
+                        .flatMap(one -> one.calls().stream())
                         .map(TraceCall::getServiceName)
                         .collect(Collectors.toCollection(HashSet::new));
         traces.forEach(one -> services.add(one.name().service()));
         if (services.stream().anyMatch(Services::hasNamespace)) {
-            source.census(
-                            selection.plan(selection.seconds(), Map.of(Stratum.Kind.ENTRY, 0)),
-                            Optional.empty())
-                    .tallies()
-                    .keySet()
-                    .forEach(entry -> services.add(entry.service()));
+            CensusPlan plan = selection.plan(selection.seconds(), Map.of(Stratum.Kind.ENTRY, 0));
+            Census entries = source.census(plan, Optional.empty());
+            entries.tallies().keySet().forEach(entry -> services.add(entry.service()));
         }
         return Services.shortener(services);
     }

@@ -8,7 +8,6 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.core.search.TracePosition;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.MetricsAnswer;
@@ -21,6 +20,7 @@ import io.tempo.querier.job.TraceSubset.Copies;
 
 import java.time.Instant;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -51,13 +51,6 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     /** Stands in for the size of the recent data of other processes. */
     private static final long LEAST_TRACE_BYTES = 600;
 
-    /**
-     * A search with all its hints.
-     *
-     * @param spans the most spans of each span set; 0 for all
-     */
-    public record Search(Selection selection, int traces, int spans) {}
-
     public TraceSource(PageQueries queries, Instant now) {
         this(queries, now, SMALL_BYTES);
     }
@@ -80,36 +73,19 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
 
     /** Up to so many traces of a selection that relates no spans, by ascending lot. */
     List<StratumMember> find(Selection selection, int limit) throws InterruptedException {
-        return queries
-                .positions(task(new Search(selection.withHints("order=\"random\""), limit, 1)))
-                .stream()
-                .map(
-                        one ->
-                                new StratumMember(
-                                        one.traceId(),
-                                        0,
-                                        Figures.unixMillis(one.startNanos()) / 1000))
+        return queries.positions(task(selection.byLot(Optional.empty()), limit, 1)).stream()
+                .map(one -> StratumMember.of(one.traceId(), one.startNanos()))
                 .toList();
     }
 
     /** Those of some traces that have a span with an error, in the same order. */
     List<StratumMember> withErrors(List<StratumMember> traces, Selection range)
             throws InterruptedException {
-        Selection errors =
-                range.everything()
-                        .spans("{ " + SpanOutcome.ANY_ERROR + " }")
-                        .withHints("order=\"random\"");
-        Set<TraceId> failed =
-                queries
-                        .positions(
-                                task(new Search(errors, 1, 1))
-                                        .only(
-                                                traces.stream()
-                                                        .map(StratumMember::trace)
-                                                        .collect(Collectors.toSet())))
-                        .stream()
-                        .map(TracePosition::traceId)
-                        .collect(Collectors.toSet());
+        Selection errors = range.withQuery("{ " + SpanOutcome.ANY_ERROR + " }");
+        Set<TraceId> ids = traces.stream().map(StratumMember::trace).collect(Collectors.toSet());
+        Set<TraceId> failed = new HashSet<>();
+        queries.positions(task(errors.byLot(Optional.empty()), 1, 1).only(ids))
+                .forEach(one -> failed.add(one.traceId()));
         return traces.stream().filter(one -> failed.contains(one.trace())).toList();
     }
 
@@ -124,15 +100,16 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
         return queries.census(new CensusTask(plan, query));
     }
 
-    /** Runs a search. */
-    public List<TraceMatch> search(Search search) throws InterruptedException {
-        return queries.search(task(search));
+    /** The first traces of a search, each with one span of each span set. */
+    public List<TraceMatch> search(Selection search, int traces) throws InterruptedException {
+        return queries.search(task(search, traces, 1));
     }
 
-    /** Runs a search on some traces. */
-    List<TraceMatch> search(Search search, Collection<StratumMember> traces, Copies copies)
+    /** Runs a search on some traces, with up to so many spans of each span set; 0 for all. */
+    List<TraceMatch> search(
+            Selection search, int spans, Collection<StratumMember> traces, Copies copies)
             throws InterruptedException {
-        return queries.search(task(search), traces, copies);
+        return queries.search(task(search, traces.size(), spans), traces, copies);
     }
 
     /** Runs a metrics query. */
@@ -149,15 +126,11 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
 
     /** A trace in the time range of a selection; of a large one, its oldest spans. */
     public TracesData trace(TraceId id, Selection range) throws InterruptedException {
+        long most =
+                Math.min(MAX_EXAMPLE_BYTES, queries.maxWholeTraceBytes() / SEARCHES_PER_REQUEST);
+        Bounds nanos = range.nanos();
         return queries.trace(
-                new TraceQuery(
-                        id,
-                        TraceQuery.Where.EVERYWHERE,
-                        range.nanos().min(),
-                        range.nanos().max(),
-                        Math.min(
-                                MAX_EXAMPLE_BYTES,
-                                queries.maxWholeTraceBytes() / SEARCHES_PER_REQUEST)));
+                new TraceQuery(id, TraceQuery.Where.EVERYWHERE, nanos.min(), nanos.max(), most));
     }
 
     /** What could not be read so far. */
@@ -171,15 +144,11 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
                 new MetricsRequest(axis, axis.intervals() == 1, 0, queries.maxAnswerBytes()));
     }
 
-    private SearchTask task(Search search) {
-        Bounds nanos = search.selection().nanos();
+    private SearchTask task(Selection search, int traces, int spans) {
+        Bounds nanos = search.nanos();
+        long maxBytes = queries.maxAnswerBytes() / SEARCHES_PER_REQUEST;
         return new SearchTask(
-                new SearchTask.Question.TraceQlQuery(search.selection().query()),
-                new SearchTask.Limits(
-                        nanos.min(),
-                        nanos.max(),
-                        search.traces(),
-                        search.spans(),
-                        queries.maxAnswerBytes() / SEARCHES_PER_REQUEST));
+                new SearchTask.Question.TraceQlQuery(search.query()),
+                new SearchTask.Limits(nanos.min(), nanos.max(), traces, spans, maxBytes));
     }
 }

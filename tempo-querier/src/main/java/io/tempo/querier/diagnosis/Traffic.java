@@ -1,12 +1,12 @@
 package io.tempo.querier.diagnosis;
 
 import static java.util.stream.Collectors.groupingBy;
-import static java.util.stream.Collectors.partitioningBy;
 import static java.util.stream.Collectors.toCollection;
+
+import com.google.common.collect.Lists;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
@@ -16,7 +16,6 @@ import io.tempo.core.tempopb.TraceCall;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -54,56 +53,38 @@ final class Traffic {
         this.uniformShare = population.uniformShare();
         this.all = all;
         Predicate<WeightedTrace> isRest = isRest(all);
-        Map<Boolean, List<WeightedTrace>> settled =
-                new Fragments(population.source().now())
-                        .settled(all).stream().collect(partitioningBy(isRest));
-        this.traces = settled.get(false);
-        this.rests = settled.get(true);
+        List<WeightedTrace> settled = new Fragments(population.source().now()).settled(all);
+        this.traces = settled.stream().filter(isRest.negate()).toList();
+        this.rests = settled.stream().filter(isRest).toList();
         List<WeightedTrace> requests = all.stream().filter(isRest.negate()).toList();
-        this.storedTraces =
-                Math.round(
-                        requests.stream()
-                                .mapToDouble(
-                                        one -> one.weight() / one.trace().details().adjustedCount())
-                                .sum());
+        this.storedTraces = Math.round(requests.stream().mapToDouble(WeightedTrace::stored).sum());
         this.size = SampleSize.of(requests);
     }
 
     /** Counts a selection, and draws its sample. */
     static Traffic of(TraceSource source, Selection selection) throws InterruptedException {
-        Population population =
-                Population.of(
-                        source,
-                        selection,
-                        selection.seconds(),
-                        Kind.TRACE,
-                        Kind.ERROR,
-                        Kind.ENTRY,
-                        Kind.INNER);
-        Tally stored = population.census().tallies().getOrDefault(Stratum.TRACES, new Tally());
+        Kind[] kinds = {Kind.TRACE, Kind.ERROR, Kind.ENTRY, Kind.INNER};
+        Population population = Population.of(source, selection, selection.seconds(), kinds);
+        Tally stored = population.census().traces();
         // The range may be a small part of its blocks.
         if (LEAST_PART * stored.members().size() < Math.min(TRACES, stored.count())) {
             population = population.scanned();
         }
-        List<WeightedTrace> drawn =
-                population
-                        .draw(
-                                population.sizes(
-                                        population.isCounted() ? TRACES : 2 * TRACES,
-                                        TRACES_PER_ERROR,
-                                        TRACES_PER_OPERATION),
-                                Sample.Request.of(
-                                        population.isCounted() ? selection.everything() : selection,
-                                        DetailsHint.CALLS))
-                        .traces();
-        Optional<Calibration> counts =
-                population.isCounted()
-                        ? Optional.of(
-                                new Calibration(
-                                        withoutPartial(drawn, population.uniformShare()),
-                                        population.census()))
-                        : Optional.empty();
-        return new Traffic(population, counts, counts.map(Calibration::traces).orElse(drawn));
+        if (!population.isCounted()) {
+            return new Traffic(
+                    population, Optional.empty(), draw(population, selection, 2 * TRACES));
+        }
+        List<WeightedTrace> drawn = draw(population, selection.everything(), TRACES);
+        Calibration counts =
+                new Calibration(
+                        withoutPartial(drawn, population.uniformShare()), population.census());
+        return new Traffic(population, Optional.of(counts), counts.traces());
+    }
+
+    private static List<WeightedTrace> draw(Population population, Selection tested, int traces)
+            throws InterruptedException {
+        var sizes = population.sizes(traces, TRACES_PER_ERROR, TRACES_PER_OPERATION);
+        return population.draw(sizes, Sample.Request.of(tested, DetailsHint.CALLS)).traces();
     }
 
     /**
@@ -133,52 +114,49 @@ final class Traffic {
         Function<TraceCall, Operation> operation =
                 call -> new Operation(call.getServiceName(), call.getName(), call.getPeer(), false);
         Set<Operation> answered =
-                drawn.stream()
-                        .flatMap(one -> one.trace().details().calls().stream())
-                        .filter(call -> !call.getCallee().isEmpty())
-                        .map(operation)
-                        .collect(toCollection(HashSet::new));
+                operationsOf(drawn, call -> !call.getCallee().isEmpty(), operation);
+        Predicate<TraceCall> isOpen = call -> call.getCallee().isEmpty() && call.getFailed() == 0;
         return one ->
                 mayLackParts(one, uniformShare)
-                        && one.trace().details().calls().stream()
-                                .anyMatch(
-                                        call ->
-                                                call.getCallee().isEmpty()
-                                                        && call.getFailed() == 0
-                                                        && answered.contains(
-                                                                operation.apply(call)));
+                        && one.calls().stream()
+                                .filter(isOpen)
+                                .map(operation)
+                                .anyMatch(answered::contains);
+    }
+
+    private static Set<Operation> operationsOf(
+            List<WeightedTrace> drawn,
+            Predicate<TraceCall> wanted,
+            Function<TraceCall, Operation> operation) {
+        return drawn.stream()
+                .flatMap(one -> one.calls().stream())
+                .filter(wanted)
+                .map(operation)
+                .collect(toCollection(HashSet::new));
     }
 
     private Predicate<WeightedTrace> isRest(List<WeightedTrace> drawn) {
-        Set<Operation> called =
-                drawn.stream()
-                        .flatMap(one -> one.trace().details().calls().stream())
-                        .filter(call -> call.getParent() > 0)
-                        .map(
-                                call ->
-                                        new Operation(
-                                                call.getServiceName(), call.getName(), "", false))
-                        .collect(toCollection(HashSet::new));
+        Set<Operation> called = operationsOf(drawn, call -> call.getParent() > 0, Operation::of);
         return one ->
                 mayLackParts(one, uniformShare)
-                        && !one.trace().details().request().getName().isEmpty()
+                        && !one.details().request().getName().isEmpty()
                         && called.contains(one.root());
     }
 
     /** The same without the traces that another side has. */
     Traffic without(Traffic other) throws InterruptedException {
         Set<TraceId> theirs =
-                other.all.stream()
-                        .map(one -> one.trace().traceId())
-                        .collect(toCollection(HashSet::new));
+                other.all.stream().map(WeightedTrace::id).collect(toCollection(HashSet::new));
         boolean overlaps = population.selection().overlaps(other.population.selection());
         if (overlaps) {
-            theirs.addAll(other.population.among(all, population.copies()));
+            theirs.addAll(
+                    other.population.among(
+                            Lists.transform(all, WeightedTrace::member), population.copies()));
         }
         return new Traffic(
                 population,
                 counts.filter(_ -> !overlaps),
-                all.stream().filter(one -> !theirs.contains(one.trace().traceId())).toList());
+                all.stream().filter(one -> !theirs.contains(one.id())).toList());
     }
 
     Population population() {
@@ -208,7 +186,7 @@ final class Traffic {
      * one.
      */
     private static boolean mayLackParts(WeightedTrace one, double uniformShare) {
-        return TraceOrder.shareUpTo(one.trace().traceId()) > uniformShare;
+        return TraceOrder.shareUpTo(one.id()) > uniformShare;
     }
 
     /** The exact number of an operation's spans; 0 if that is not known. */
@@ -240,13 +218,11 @@ final class Traffic {
                 credit += Math.min(1, one.weight() / usual);
                 if (credit >= 1) {
                     credit--;
-                    kept.add(one.trace().traceId());
+                    kept.add(one.id());
                 }
             }
         }
-        all.stream()
-                .filter(lacksCallee(all, uniformShare))
-                .forEach(one -> kept.remove(one.trace().traceId()));
+        all.stream().filter(lacksCallee(all, uniformShare)).forEach(one -> kept.remove(one.id()));
         return kept;
     }
 }

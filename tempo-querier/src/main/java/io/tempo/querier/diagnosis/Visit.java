@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 record Visit(WeightedTrace request, TraceCall calls) {
 
     TraceId trace() {
-        return request.trace().traceId();
+        return request.id();
     }
 
     double weight() {
@@ -88,7 +88,7 @@ record Visit(WeightedTrace request, TraceCall calls) {
 
     /** The message of the error that began in the calls, or else of the request's cause. */
     String message() {
-        TraceDetails details = request.trace().details();
+        TraceDetails details = request.details();
         return Stream.concat(details.cause().stream(), details.otherErrors().stream())
                 .filter(error -> error.getSpanID().equals(example().spanID()))
                 .findFirst()

@@ -1,5 +1,10 @@
 package io.tempo.querier.map;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
+import com.google.common.collect.Sets;
+
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.querier.diagnosis.Count;
@@ -14,8 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
  * Puts calls on edges. A call that no span answers goes to the service that otherwise answers such
@@ -46,11 +51,8 @@ final class CallEdges {
     List<Edge> find(List<CallGroup> calls, long nowSeconds) throws InterruptedException {
         List<CallGroup> groups = new ArrayList<>(calls);
         callees.learn(groups);
-        if (groups.stream()
-                .anyMatch(
-                        group ->
-                                group.outcome() == SpanOutcome.FAILED
-                                        && (isExternal(group) || group.lacksDatabase()))) {
+        var failed = groups.stream().filter(group -> group.outcome() == SpanOutcome.FAILED);
+        if (failed.anyMatch(group -> isExternal(group) || group.lacksDatabase())) {
             lookBack();
         }
         Predicate<CallGroup> ambiguous =
@@ -83,27 +85,18 @@ final class CallEdges {
         Set<Ends> stopped = new HashSet<>();
         for (Outage outage : Outage.ongoingIn(source.population(), nowSeconds - ARRIVING_SECONDS)) {
             // A metrics query leaves out the first instant of its range.
-            List<CallGroup> since =
-                    CallGroup.find(
-                                    source,
-                                    new Selection(
-                                            traces.query(),
-                                            outage.startSeconds() - 1,
-                                            traces.endSeconds()))
-                            .stream()
-                            .filter(group -> group.caller().equals(outage.service()))
-                            .toList();
+            Selection time = traces.during(outage.startSeconds() - 1, traces.endSeconds());
+            List<CallGroup> since = CallGroup.find(source, time);
+            since.removeIf(group -> !group.caller().equals(outage.service()));
             if (2 * count(since, group -> group.outcome() == SpanOutcome.FAILED)
-                    < outage.failed()) {
-                Set<Ends> called = byEnds(since).keySet();
-                edges.forEach(
-                        (ends, groups) -> {
-                            if (ends.from().equals(Node.serviceId(outage.service()))
-                                    && !called.contains(ends)
-                                    && outage.misses(count(groups, _ -> true))) {
-                                stopped.add(ends);
-                            }
-                        });
+                    >= outage.failed()) {
+                continue;
+            }
+            for (Ends ends : Sets.difference(edges.keySet(), byEnds(since).keySet())) {
+                if (ends.from().equals(Node.serviceId(outage.service()))
+                        && outage.misses(count(edges.get(ends), _ -> true))) {
+                    stopped.add(ends);
+                }
             }
         }
         return stopped;
@@ -122,25 +115,16 @@ final class CallEdges {
     private long removeArriving(Map<Ends, List<CallGroup>> edges, long nowSeconds)
             throws InterruptedException {
         long start = Math.max(traces.startSeconds(), nowSeconds - ARRIVING_SECONDS);
-        List<Ends> doubtful =
-                edges.keySet().stream()
-                        .filter(
-                                ends ->
-                                        edges.get(ends).stream()
-                                                .allMatch(
-                                                        group ->
-                                                                group.outcome() == SpanOutcome.OK
-                                                                        && isExternal(group)))
-                        .toList();
+        Predicate<CallGroup> mayArrive = one -> one.outcome() == SpanOutcome.OK && isExternal(one);
+        List<Ends> doubtful = new ArrayList<>(edges.keySet());
+        doubtful.removeIf(ends -> !edges.get(ends).stream().allMatch(mayArrive));
         if (doubtful.isEmpty()
                 || start >= traces.endSeconds()
                 || !source.population().isCounted()) {
             return 0;
         }
         Map<Ends, List<CallGroup>> newest =
-                byEnds(
-                        CallGroup.find(
-                                source, new Selection(traces.query(), start, traces.endSeconds())));
+                byEnds(CallGroup.find(source, traces.during(start, traces.endSeconds())));
         long removed = 0;
         for (Ends ends : doubtful) {
             long calls = count(edges.get(ends), _ -> true);
@@ -157,12 +141,9 @@ final class CallEdges {
     }
 
     private Map<Ends, List<CallGroup>> byEnds(List<CallGroup> groups) {
-        return groups.stream()
-                .collect(
-                        Collectors.groupingBy(
-                                group -> new Ends(Node.serviceId(group.caller()), calleeId(group)),
-                                HashMap::new,
-                                Collectors.toList()));
+        Function<CallGroup, Ends> ends =
+                one -> new Ends(Node.serviceId(one.caller()), calleeId(one));
+        return groups.stream().collect(groupingBy(ends, HashMap::new, toList()));
     }
 
     private String calleeId(CallGroup group) {

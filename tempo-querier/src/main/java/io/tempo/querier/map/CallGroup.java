@@ -49,12 +49,8 @@ record CallGroup(
         List<CallGroup> groups = new ArrayList<>();
         for (Series series : source.measure(TraceSpans.where(traces, Calls.CONDITION, measure))) {
             Distribution seconds = series.distribution().orElseThrow();
-            groups.addAll(
-                    of(
-                            series.labels(),
-                            Count.of(seconds.count(), true),
-                            List.of(seconds),
-                            List.of()));
+            Count calls = Count.of(seconds.count(), true);
+            groups.addAll(of(series.labels(), calls, List.of(seconds), List.of()));
         }
         return groups;
     }
@@ -63,13 +59,10 @@ record CallGroup(
      * The calls that a span of a sample stands for, by its {@link #FIELDS}; none if it is no call.
      */
     static List<CallGroup> of(SpanMatch span, Count calls) {
+        List<Measured> sampled = List.of(new Measured(span.durationNanos() / 1e9, calls.value()));
         return KeyValues.text(span.attributes(), TARGET).isEmpty()
                 ? List.of()
-                : of(
-                        span.attributes(),
-                        calls,
-                        List.of(),
-                        List.of(new Measured(span.durationNanos() / 1e9, calls.value())));
+                : of(span.attributes(), calls, List.of(), sampled);
     }
 
     private static List<CallGroup> of(
@@ -87,23 +80,17 @@ record CallGroup(
         }
         CallGroup own = new CallGroup(service, "", target, outcome, calls, counted, sampled);
         // The only span of a proxy both answers a call and makes one.
-        return above.isEmpty() || above.equals(service)
-                ? List.of(own)
-                : List.of(
-                        own,
-                        new CallGroup(
-                                above,
-                                service,
-                                new CallTarget(CallTarget.Kind.SERVICE, "", ""),
-                                outcome,
-                                calls,
-                                counted,
-                                sampled));
+        if (above.isEmpty() || above.equals(service)) {
+            return List.of(own);
+        }
+        CallTarget proxy = new CallTarget(CallTarget.Kind.SERVICE, "", "");
+        return List.of(own, new CallGroup(above, service, proxy, outcome, calls, counted, sampled));
     }
 
-    /** The same group with so many calls, which took as long as those of another. */
-    CallGroup with(Count number, CallGroup timed) {
-        return new CallGroup(caller, callee, target, outcome, number, timed.counted, timed.sampled);
+    /** So many calls between the same ends, with the outcome and the durations of others. */
+    CallGroup with(Count number, CallGroup like) {
+        return new CallGroup(
+                caller, callee, target, like.outcome, number, like.counted, like.sampled);
     }
 
     /** The 95th percentile in seconds; of the calls that were counted, if there are any. */

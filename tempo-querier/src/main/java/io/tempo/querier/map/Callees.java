@@ -46,11 +46,9 @@ final class Callees {
                 databases.computeIfAbsent(group.caller(), _ -> new HashSet<>()).add(group.target());
             }
             if (group.isAnswered()) {
-                keys(group)
-                        .forEach(
-                                key ->
-                                        services.computeIfAbsent(key, _ -> new HashSet<>())
-                                                .add(group.callee()));
+                for (Key key : keys(group)) {
+                    services.computeIfAbsent(key, _ -> new HashSet<>()).add(group.callee());
+                }
             }
         }
     }
@@ -74,11 +72,8 @@ final class Callees {
         if (!address.isEmpty()) {
             keys.add(new Key(group.caller(), address, rpcService));
             // Each caller has a localhost of its own.
-            keys.add(
-                    new Key(
-                            LOOPBACK.matcher(address).lookingAt() ? group.caller() : "",
-                            address,
-                            ""));
+            boolean isLocal = LOOPBACK.matcher(address).lookingAt();
+            keys.add(new Key(isLocal ? group.caller() : "", address, ""));
         }
         if (!rpcService.isEmpty()) {
             keys.add(new Key(group.caller(), "", rpcService));

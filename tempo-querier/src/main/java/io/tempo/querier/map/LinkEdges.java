@@ -9,6 +9,7 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.names.Services;
 import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.search.SpanSetMatch;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.Selection;
@@ -51,11 +52,9 @@ final class LinkEdges {
     private LinkEdges() {}
 
     static List<Edge> find(MapSource source, Selection traces) throws InterruptedException {
+        long end = traces.endSeconds();
         Selection recent =
-                new Selection(
-                        traces.query(),
-                        Math.max(traces.startSeconds(), traces.endSeconds() - RECENT_SECONDS),
-                        traces.endSeconds());
+                traces.during(Math.max(traces.startSeconds(), end - RECENT_SECONDS), end);
         String busiest = " | count_over_time() by (%s) | topk(%d)".formatted(SERVICE, MAX_SERVICES);
         List<Edge> edges = new ArrayList<>();
         // Rollups count links only without a query.
@@ -63,21 +62,11 @@ final class LinkEdges {
                 source.measure(TraceSpans.where(recent.everything(), HAS_LINK, busiest))) {
             String service = KeyValues.text(series.labels(), SERVICE);
             String condition = Labels.equal(SERVICE, service) + " && " + HAS_LINK;
+            String to = Node.serviceId(service);
             for (String linked : linkedServices(source, recent, service, condition)) {
-                if (!linked.equals(service)) {
-                    edges.add(
-                            new Edge(
-                                    Node.serviceId(linked),
-                                    Node.serviceId(service),
-                                    0,
-                                    0,
-                                    0,
-                                    0,
-                                    false,
-                                    0,
-                                    true,
-                                    false,
-                                    condition));
+                String from = Node.serviceId(linked);
+                if (!from.equals(to)) {
+                    edges.add(new Edge(from, to, 0, 0, 0, 0, false, 0, true, false, condition));
                 }
             }
         }
@@ -102,12 +91,9 @@ final class LinkEdges {
                             Math.max(1, recent.startSeconds() - RECENT_SECONDS),
                             recent.endSeconds());
             for (TraceMatch trace : source.search(spans, some.size())) {
-                trace.spanSets()
-                        .forEach(
-                                set ->
-                                        services.add(
-                                                KeyValues.text(
-                                                        set.attributes(), "by(" + SERVICE + ")")));
+                for (SpanSetMatch set : trace.spanSets()) {
+                    services.add(KeyValues.text(set.attributes(), "by(" + SERVICE + ")"));
+                }
             }
         }
         return services;
@@ -124,10 +110,8 @@ final class LinkEdges {
         Set<Link> links = new HashSet<>();
         for (TraceMatch trace : traces) {
             List<KeyValue> first = trace.spanSets().getFirst().spans().getFirst().attributes();
-            links.add(
-                    new Link(
-                            KeyValues.text(first, "link:traceID"),
-                            KeyValues.text(first, "link:spanID")));
+            String traceId = KeyValues.text(first, "link:traceID");
+            links.add(new Link(traceId, KeyValues.text(first, "link:spanID")));
         }
         boolean hasBatches = false;
         for (int i = 0; i < Math.min(traces.size(), hasBatches ? BATCHES_READ : TRACES_READ); i++) {

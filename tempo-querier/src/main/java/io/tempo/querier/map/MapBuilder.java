@@ -1,8 +1,6 @@
 package io.tempo.querier.map;
 
-import com.google.common.collect.HashBasedTable;
-import com.google.common.collect.Table;
-
+import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;
@@ -16,9 +14,11 @@ import io.tempo.querier.map.ServiceMap.Node;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Makes the map of some traces. For one thread and one map. */
 public final class MapBuilder {
@@ -60,33 +60,27 @@ public final class MapBuilder {
     /** Adds the services of a sample; returns its calls. */
     private List<CallGroup> estimate(Population population) throws InterruptedException {
         List<CallGroup> calls = new ArrayList<>();
-        Table<String, Boolean, Count> requests = HashBasedTable.create();
+        Map<String, Count> requests = new HashMap<>();
+        Map<String, Count> failed = new HashMap<>();
         SampledCalls.ofQuery(population)
                 .forEachSpan(
                         (span, count) -> {
                             calls.addAll(CallGroup.of(span, count));
-                            String kind = SampledCalls.text(span, "kind");
-                            boolean isRoot = SampledCalls.text(span, "span:parentID").matches("0*");
-                            if (kind.equals("server")
-                                    || kind.equals("consumer")
-                                    || (isRoot && !kind.equals("client"))) {
-                                requests.row(SampledCalls.text(span, Labels.SERVICE))
-                                        .merge(
-                                                SampledCalls.text(span, "span:outcome")
-                                                        .equals(SpanOutcome.FAILED.word()),
-                                                count,
-                                                Count::plus);
+                            if (SampledCalls.isRequest(span)) {
+                                String service = SampledCalls.text(span, Labels.SERVICE);
+                                requests.merge(service, count, Count::plus);
+                                failed.merge(
+                                        service,
+                                        hasFailed(span.attributes()) ? count : Count.NONE,
+                                        Count::plus);
                             }
                         });
-        requests.rowMap()
-                .forEach(
-                        (service, byFailure) ->
-                                add(
-                                        Node.serviceId(service),
-                                        byFailure.values().stream()
-                                                .reduce(Count.NONE, Count::plus)
-                                                .rounded(),
-                                        byFailure.getOrDefault(true, Count.NONE).rounded()));
+        for (String service : requests.keySet()) {
+            add(
+                    Node.serviceId(service),
+                    requests.get(service).rounded(),
+                    failed.get(service).rounded());
+        }
         if (!population.isCounted()) {
             warnings.add(
                     "The query finds many traces, so the figures are estimated from a sample, and"
@@ -100,25 +94,22 @@ public final class MapBuilder {
         String count = " | count_over_time() by (" + Labels.SERVICE + ", span:outcome)";
         for (Series series : source.measure(TraceSpans.where(traces, REQUESTS, count))) {
             long requests = Math.round(series.values()[0]);
-            boolean failed =
-                    KeyValues.text(series.labels(), "span:outcome")
-                            .equals(SpanOutcome.FAILED.word());
-            add(
-                    Node.serviceId(KeyValues.text(series.labels(), Labels.SERVICE)),
-                    requests,
-                    failed ? requests : 0);
+            String service = KeyValues.text(series.labels(), Labels.SERVICE);
+            add(Node.serviceId(service), requests, hasFailed(series.labels()) ? requests : 0);
         }
         return CallGroup.find(source, traces);
+    }
+
+    private static boolean hasFailed(List<KeyValue> fields) {
+        return KeyValues.text(fields, "span:outcome").equals(SpanOutcome.FAILED.word());
     }
 
     /** Adds the span links between services that have no edge yet. */
     public void addLinks() throws InterruptedException {
         for (Edge link : LinkEdges.find(source, traces)) {
-            if (edges.stream()
-                    .noneMatch(
-                            edge ->
-                                    edge.from().equals(link.from())
-                                            && edge.to().equals(link.to()))) {
+            Stream<Edge> fromSender =
+                    edges.stream().filter(edge -> edge.from().equals(link.from()));
+            if (fromSender.noneMatch(edge -> edge.to().equals(link.to()))) {
                 edges.add(link);
             }
         }

@@ -5,7 +5,6 @@ import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.Series;
-import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.Population;
 import io.tempo.querier.diagnosis.Sample;
 import io.tempo.querier.diagnosis.Selection;
@@ -17,7 +16,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** The queries of one map. Calls block, and fail as those of the frontend do. For one thread. */
@@ -39,14 +37,9 @@ final class MapSource {
     /** The traces of the map, with the strata of calls that lack an end. */
     Population population() throws InterruptedException {
         if (population == null) {
+            long step = Math.ceilDiv(traces.seconds(), STEPS);
             population =
-                    Population.of(
-                            source,
-                            traces,
-                            Math.ceilDiv(traces.seconds(), STEPS),
-                            Kind.ENTRY,
-                            Kind.ORPHAN,
-                            Kind.UNANSWERED);
+                    Population.of(source, traces, step, Kind.ENTRY, Kind.ORPHAN, Kind.UNANSWERED);
         }
         return population;
     }
@@ -65,16 +58,14 @@ final class MapSource {
                 source.metrics(
                         query.query()
                                 + " with (extrapolate=%b, join=%b)".formatted(isWeighted, joins),
-                        TimeAxis.instant(
-                                TimeUnit.SECONDS.toNanos(query.startSeconds()),
-                                TimeUnit.SECONDS.toNanos(query.endSeconds() + 1)));
+                        query.instant());
         warnings.addAll(answer.warnings());
         return answer.series();
     }
 
     /** The newest traces of a search, each with one of its matching spans. */
     List<TraceMatch> search(Selection query, int limit) throws InterruptedException {
-        return source.search(new TraceSource.Search(query, limit, 1));
+        return source.search(query, limit);
     }
 
     /**
@@ -85,13 +76,8 @@ final class MapSource {
         if (population == null || (population.isCounted() && !population.isRare())) {
             return search(spans, limit);
         }
-        return population
-                .draw(
-                        SampledCalls.sizesOf(population),
-                        new Sample.Request(spans, Optional.empty(), 1, (_, _) -> false))
-                .found()
-                .values()
-                .stream()
+        Sample.Request request = new Sample.Request(spans, Optional.empty(), 1);
+        return population.draw(SampledCalls.sizesOf(population), request).found().values().stream()
                 .sorted(Comparator.comparingLong(TraceMatch::startNanos).reversed())
                 .limit(limit)
                 .toList();

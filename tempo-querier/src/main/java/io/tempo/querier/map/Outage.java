@@ -41,18 +41,13 @@ record Outage(String service, long startSeconds, double failed, double growth) {
         int steps = (int) plan.stepOf(Math.min(settledSecond, plan.endSecond())) + 1;
         Map<String, double[]> requests = new HashMap<>();
         Map<String, double[]> failures = new HashMap<>();
-        population
-                .census()
-                .of(Stratum.Kind.ENTRY)
-                .forEach(
-                        (stratum, tally) -> {
-                            double[] counts =
-                                    Arrays.copyOf(tally.bySteps((int) plan.steps()), steps);
-                            requests.merge(stratum.service(), counts, Outage::sum);
-                            if (stratum.outcome() == Outcome.FAILED) {
-                                failures.merge(stratum.service(), counts, Outage::sum);
-                            }
-                        });
+        for (var entry : population.census().of(Stratum.Kind.ENTRY).entrySet()) {
+            double[] counts = Arrays.copyOf(entry.getValue().bySteps((int) plan.steps()), steps);
+            requests.merge(entry.getKey().service(), counts, Outage::sum);
+            if (entry.getKey().outcome() == Outcome.FAILED) {
+                failures.merge(entry.getKey().service(), counts, Outage::sum);
+            }
+        }
         return failures.keySet().stream()
                 .flatMap(service -> of(service, requests.get(service), failures.get(service), plan))
                 .sorted(Comparator.comparingDouble(Outage::failed).reversed())
@@ -72,14 +67,11 @@ record Outage(String service, long startSeconds, double failed, double growth) {
         int from = Math.min(first + 1, requests.length);
         double failed = Arrays.stream(failures).skip(from).sum();
         double before = Arrays.stream(requests).limit(first).sum();
+        long start = plan.startSecond() + from * plan.stepSeconds();
+        double growth = Arrays.stream(requests).skip(from).sum() / before;
         return failed < EVIDENCE || before == 0
                 ? Stream.empty()
-                : Stream.of(
-                        new Outage(
-                                service,
-                                plan.startSecond() + from * plan.stepSeconds(),
-                                failed,
-                                Arrays.stream(requests).skip(from).sum() / before));
+                : Stream.of(new Outage(service, start, failed, growth));
     }
 
     /**

@@ -1,7 +1,5 @@
 package io.tempo.querier.map;
 
-import com.google.common.collect.Streams;
-
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.census.Stratum;
@@ -14,6 +12,7 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.Count;
 import io.tempo.querier.diagnosis.Population;
 import io.tempo.querier.diagnosis.Sample;
+import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.WeightedTrace;
 
 import java.util.ArrayList;
@@ -49,17 +48,11 @@ final class SampledCalls {
 
     private SampledCalls(Population population, ToIntFunction<Stratum> sizes)
             throws InterruptedException {
+        Selection spans = TraceSpans.where(population.selection(), "true", SELECT);
+        var details = Optional.of(DetailsHint.ERRORS);
         sample =
                 population.draw(
-                        sizes,
-                        new Sample.Request(
-                                TraceSpans.where(population.selection(), "true", SELECT),
-                                Optional.of(DetailsHint.ERRORS),
-                                0,
-                                (trace, member) ->
-                                        spanOf(trace, member)
-                                                .filter(SampledCalls::isUnanswered)
-                                                .isPresent()));
+                        sizes, new Sample.Request(spans, details, 0, SampledCalls::isUnanswered));
     }
 
     /** The traces of a query that finds too many to read them all. */
@@ -73,28 +66,18 @@ final class SampledCalls {
 
     /** The traces of calls that lack one of their ends in its block. */
     static SampledCalls ofSplitCalls(Population population) throws InterruptedException {
-        return new SampledCalls(
-                population,
-                stratum ->
-                        stratum.kind() == Kind.ORPHAN || stratum.kind() == Kind.UNANSWERED
-                                ? MEMBERS
-                                : 0);
+        Set<Kind> kinds = Set.of(Kind.ORPHAN, Kind.UNANSWERED);
+        return new SampledCalls(population, one -> kinds.contains(one.kind()) ? MEMBERS : 0);
     }
 
     /** Passes on each span that starts in the time range, with the number that it stands for. */
     void forEachSpan(BiConsumer<SpanMatch, Count> visitor) {
         for (WeightedTrace one : sample.traces()) {
-            spans(one.trace())
-                    .filter(
-                            span ->
-                                    sample.plan()
-                                            .covers(
-                                                    TimeUnit.NANOSECONDS.toSeconds(
-                                                            span.startNanos())))
-                    .forEach(
-                            span ->
-                                    visitor.accept(
-                                            span, Count.of(one.weight(), one.weight() == 1)));
+            for (SpanMatch span : spans(one.trace()).toList()) {
+                if (sample.plan().covers(TimeUnit.NANOSECONDS.toSeconds(span.startNanos()))) {
+                    visitor.accept(span, Count.of(one.weight(), one.weight() == 1));
+                }
+            }
         }
     }
 
@@ -130,47 +113,27 @@ final class SampledCalls {
         for (StratumMember member : drawn.members()) {
             TraceMatch trace = sample.found().get(member.trace());
             String id = HexFormat.of().toHexDigits(member.spanId());
-            // The outcome is the caller's: that was counted.
             shares.add(
                     spans(trace)
                             .filter(span -> text(span, PARENT).equals(id))
-                            .flatMap(span -> CallGroup.of(span, Count.NONE).stream())
+                            .flatMap(SampledCalls::callsOf)
                             .filter(CallGroup::isAnswered)
                             .findFirst()
-                            .map(
-                                    answer ->
-                                            new CallGroup(
-                                                    answer.caller(),
-                                                    answer.callee(),
-                                                    answer.target(),
-                                                    group.outcome(),
-                                                    Count.NONE,
-                                                    List.of(),
-                                                    List.of()))
                             .orElse(group));
         }
         if (shares.isEmpty()) {
             return List.of(group);
         }
         // The rest goes to the same service, which is then taken to be down for these.
-        boolean isExact =
-                drawn.isComplete()
-                        || shares.stream()
-                                        .map(CallGroup::callee)
-                                        .filter(callee -> !callee.isEmpty())
-                                        .distinct()
-                                        .count()
-                                <= 1;
+        var callees = shares.stream().map(CallGroup::callee).filter(callee -> !callee.isEmpty());
+        boolean isExact = drawn.isComplete() || callees.distinct().count() <= 1;
         ToDoubleFunction<StratumMember> calls = member -> drawn.weight(member) * member.units();
         double scale = group.calls().value() / drawn.members().stream().mapToDouble(calls).sum();
-        return Streams.zip(
-                        shares.stream(),
-                        drawn.members().stream(),
-                        (share, member) ->
-                                share.with(
-                                        Count.of(scale * calls.applyAsDouble(member), isExact),
-                                        group))
-                .toList();
+        for (int i = 0; i < shares.size(); i++) {
+            Count count = Count.of(scale * calls.applyAsDouble(drawn.members().get(i)), isExact);
+            shares.set(i, shares.get(i).with(count, group));
+        }
+        return shares;
     }
 
     private List<CallGroup> uncounted(Sample.Drawn orphans) {
@@ -178,19 +141,11 @@ final class SampledCalls {
         List<CallGroup> calls = new ArrayList<>();
         for (StratumMember member : members) {
             TraceMatch trace = sample.found().get(member.trace());
+            double count =
+                    orphans.weight(member) * member.units() * orphans.stratum().adjustedCount();
             spanOf(trace, member)
                     .filter(span -> !isCountedAtCaller(trace, span))
-                    .ifPresent(
-                            span ->
-                                    calls.addAll(
-                                            CallGroup.of(
-                                                    span,
-                                                    Count.of(
-                                                            orphans.weight(member)
-                                                                    * member.units()
-                                                                    * orphans.stratum()
-                                                                            .adjustedCount(),
-                                                            true))));
+                    .ifPresent(span -> calls.addAll(CallGroup.of(span, Count.of(count, true))));
         }
         calls.removeIf(call -> !call.isAnswered());
         boolean isExact =
@@ -204,28 +159,25 @@ final class SampledCalls {
 
     /** A call is counted without its answer if it names its target, or has an error. */
     private static boolean isCountedAtCaller(TraceMatch trace, SpanMatch answer) {
+        var targets = callsOf(answer).filter(CallGroup::isAnswered).map(CallGroup::target);
+        if (targets.anyMatch(target -> !(target.name() + target.rpcService()).isEmpty())) {
+            return true;
+        }
         String parent = text(answer, PARENT);
-        boolean namesTarget =
-                CallGroup.of(answer, Count.NONE).stream()
-                        .anyMatch(
-                                call ->
-                                        call.isAnswered()
-                                                && !(call.target().name()
-                                                                + call.target().rpcService())
-                                                        .isEmpty());
-        return namesTarget
-                || spans(trace)
-                        .anyMatch(
-                                span ->
-                                        HexFormat.of().toHexDigits(span.spanId()).equals(parent)
-                                                && Set.of("client", "producer")
-                                                        .contains(text(span, "kind"))
-                                                && !text(span, OWN_OUTCOME)
-                                                        .equals(SpanOutcome.OK.word()));
+        return spans(trace)
+                .filter(span -> HexFormat.of().toHexDigits(span.spanId()).equals(parent))
+                .filter(span -> Set.of("client", "producer").contains(text(span, "kind")))
+                .anyMatch(span -> !text(span, OWN_OUTCOME).equals(SpanOutcome.OK.word()));
     }
 
-    private static boolean isUnanswered(SpanMatch span) {
-        return CallGroup.of(span, Count.NONE).stream().anyMatch(call -> !call.isAnswered());
+    private static boolean isUnanswered(TraceMatch trace, StratumMember member) {
+        return spanOf(trace, member).stream()
+                .flatMap(SampledCalls::callsOf)
+                .anyMatch(call -> !call.isAnswered());
+    }
+
+    private static Stream<CallGroup> callsOf(SpanMatch span) {
+        return CallGroup.of(span, Count.NONE).stream();
     }
 
     private static Optional<SpanMatch> spanOf(TraceMatch trace, StratumMember member) {
@@ -234,6 +186,15 @@ final class SampledCalls {
 
     private static Stream<SpanMatch> spans(TraceMatch trace) {
         return trace.spanSets().stream().flatMap(set -> set.spans().stream());
+    }
+
+    /** Whether a span counts among the requests of its service. */
+    static boolean isRequest(SpanMatch span) {
+        String kind = text(span, "kind");
+        boolean isRoot = text(span, PARENT).matches("0*");
+        return kind.equals("server")
+                || kind.equals("consumer")
+                || (isRoot && !kind.equals("client"));
     }
 
     static String text(SpanMatch span, String field) {

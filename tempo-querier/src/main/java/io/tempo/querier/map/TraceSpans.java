@@ -17,9 +17,6 @@ final class TraceSpans {
         // After a pipeline of several stages, TraceQL reaches only the spans that it has kept.
         return traces.canBeCounted()
                 ? traces.spans(filter, stages)
-                : new Selection(
-                        traces.query() + " | " + filter + stages,
-                        traces.startSeconds(),
-                        traces.endSeconds());
+                : traces.withQuery(traces.query() + " | " + filter + stages);
     }
 }

@@ -202,10 +202,7 @@ final class SpanSource {
     /** How many traces a query finds in the first minutes of the tests. */
     int count(String query) {
         try {
-            return ask(source ->
-                            source.search(
-                                    new TraceSource.Search(Selection.of(query, 1000, 1100), 99, 1)))
-                    .size();
+            return ask(source -> source.search(Selection.of(query, 1000, 1100), 99)).size();
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }

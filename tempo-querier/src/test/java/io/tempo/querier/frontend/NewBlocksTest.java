@@ -183,7 +183,7 @@ final class NewBlocksTest {
                     List.of(
                             "{ span.order = `o-77` } | min_over_time(duration)",
                             "{ span.order = `o-77` } | sum_over_time(duration) with"
-                                + " (sample=true)")) {
+                                    + " (sample=true)")) {
                 MetricsAnswer later = metrics(server, query);
                 assertThat(later.work().work().steps()).containsOnlyKeys("narrowed by span.order");
                 assertThat(later.work().work().bytes()).as(query).isLessThan(first);

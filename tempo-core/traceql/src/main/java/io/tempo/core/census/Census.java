@@ -53,6 +53,16 @@ public final class Census {
         return Maps.filterKeys(tallies(), stratum -> stratum.kind() == kind);
     }
 
+    /** The sum of the counts of a kind. */
+    public long count(Stratum.Kind kind) {
+        return of(kind).values().stream().mapToLong(Tally::count).sum();
+    }
+
+    /** The tally of {@link Stratum#TRACES}; an empty one if there are none. */
+    public Tally traces() {
+        return tallies.getOrDefault(Stratum.TRACES, new Tally());
+    }
+
     /** Counts the traces of a table. */
     public void add(TraceTable table) {
         table.readAhead(CensusTaker.COLUMNS);

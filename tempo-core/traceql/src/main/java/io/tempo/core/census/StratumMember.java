@@ -21,6 +21,11 @@ public record StratumMember(TraceId trace, long spanId, long second, int units, 
         this(trace, spanId, second, 1, 1);
     }
 
+    /** A trace that a search has found, by its start in unsigned unix nanoseconds. */
+    public static StratumMember of(TraceId trace, long startNanos) {
+        return new StratumMember(trace, 0, Long.divideUnsigned(startNanos, 1_000_000_000));
+    }
+
     StratumMember within(double lower) {
         return lower < limit ? new StratumMember(trace, spanId, second, units, lower) : this;
     }

@@ -102,6 +102,11 @@ public final class Services {
                 .replace("%25", "%");
     }
 
+    /** Whether the name in an answer, short or full, can be that of a service. */
+    public static boolean isShownAs(String fullName, String shown) {
+        return fullName.equals(shown) || nameIn(fullName).equals(shown);
+    }
+
     public static boolean hasNamespace(String fullName) {
         return fullName.contains("/");
     }
