@@ -220,7 +220,8 @@ final class BucketScanTest {
                                 0,
                                 0,
                                 START,
-                                END));
+                                END,
+                                true));
         Scan values =
                 scan(
                         new TagValuesTask(
@@ -229,7 +230,8 @@ final class BucketScanTest {
                                 0,
                                 0,
                                 START,
-                                END));
+                                END,
+                                true));
         assertThat(names.answer()).contains("ratio");
         assertThat(values.answer()).contains("TypedValue");
         for (Scan scan : List.of(names, values)) {

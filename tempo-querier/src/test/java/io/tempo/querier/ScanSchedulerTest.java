@@ -166,7 +166,8 @@ final class ScanSchedulerTest {
                         0,
                         0,
                         series.startNanos(),
-                        series.endNanos());
+                        series.endNanos(),
+                        true);
 
         for (Task.OfTables<?> task :
                 List.of(

@@ -5,34 +5,33 @@ import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
+
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 
 /**
  * Brings jobs to queriers, as soon as there is a job and a querier with room for it. Tenants take
  * turns, however many queries and jobs each of them has ({@link QueryTurns}); of the queriers the
- * one with the least to do is next. A job that is done again goes to another querier than
- * before, if there is one. A query's jobs are not put here: its {@link Source} is asked for the
- * next one when a querier has room, so that a query that has found enough, or has been given up,
- * leaves nothing behind.
+ * one with the least to do is next. A job that is done again goes to another querier than before,
+ * if there is one. A query's jobs are not put here: its {@link Source} is asked for the next one
+ * when a querier has room, so that a query that has found enough, or has been given up, leaves
+ * nothing behind.
  *
  * <p>There are no threads here: jobs are given by whoever brings a query, tells the outcome of a
  * job, or connects a querier. One of them at a time looks for the next job; whoever comes meanwhile
  * leaves a note that there is news, and the other looks again.
  *
- * <p>The lock guards the fields and nothing else: sources and queriers are only called without it,
- * so they may call the queue, and hold locks of their own while they do. Thread-safe.
+ * <p>The monitor guards the fields and nothing else: sources and queriers are only called without
+ * it, so they may call the queue, and hold locks of their own while they do. Thread-safe.
  */
 public final class JobQueue implements AutoCloseable {
 
     private final int maxOutstandingPerTenant;
     private final FrontendMetrics metrics;
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Map<String, Integer> outstanding = new HashMap<>();
+    private final Multiset<String> outstanding = HashMultiset.create();
     private final QueryTurns turns = new QueryTurns();
     private final List<Connection> queriers = new ArrayList<>();
     private int firstQuerier;
@@ -153,28 +152,14 @@ public final class JobQueue implements AutoCloseable {
      *
      * @throws QueueFullException if the tenant has too many already
      */
-    Admission admit(String tenant) {
-        lock.lock();
-        try {
-            int before = outstanding.getOrDefault(tenant, 0);
-            if (before >= maxOutstandingPerTenant) {
-                metrics.discarded(tenant);
-                throw new QueueFullException();
-            }
-            setOutstanding(tenant, before + 1);
-            return new Admission(tenant);
-        } finally {
-            lock.unlock();
+    synchronized Admission admit(String tenant) {
+        if (outstanding.count(tenant) >= maxOutstandingPerTenant) {
+            metrics.discarded(tenant);
+            throw new QueueFullException();
         }
-    }
-
-    private void setOutstanding(String tenant, int queries) {
-        if (queries == 0) {
-            outstanding.remove(tenant);
-        } else {
-            outstanding.put(tenant, queries);
-        }
-        metrics.queueLength(tenant, queries);
+        outstanding.add(tenant);
+        metrics.queueLength(tenant, outstanding.count(tenant));
+        return new Admission(tenant);
     }
 
     /** A query that was let in. */
@@ -187,48 +172,26 @@ public final class JobQueue implements AutoCloseable {
 
         /** Offers jobs. */
         void add(Source source) {
-            lock.lock();
-            try {
+            synchronized (JobQueue.this) {
                 turns.add(tenant, source);
-            } finally {
-                lock.unlock();
             }
-            dispatch();
+            wakeUp();
         }
 
         /** Takes the offer back. */
         void remove(Source source) {
-            lock.lock();
-            try {
+            synchronized (JobQueue.this) {
                 turns.remove(tenant, source);
-            } finally {
-                lock.unlock();
             }
         }
 
         @Override
         public void close() {
-            lock.lock();
-            try {
-                setOutstanding(tenant, outstanding.get(tenant) - 1);
-            } finally {
-                lock.unlock();
+            synchronized (JobQueue.this) {
+                outstanding.remove(tenant);
+                metrics.queueLength(tenant, outstanding.count(tenant));
             }
         }
-    }
-
-    /** Says that a source that had no job may have one now. */
-    void wakeUp() {
-        dispatch();
-    }
-
-    /**
-     * Connects a querier, which is given jobs from now on.
-     *
-     * @param slots how many it does at a time
-     */
-    public Connection connect(int slots, Worker worker) {
-        return connect(slots, Integer.MAX_VALUE, worker);
     }
 
     /**
@@ -236,33 +199,22 @@ public final class JobQueue implements AutoCloseable {
      *
      * @param slots how many it does at a time
      * @param scans how many of these may be {@linkplain Job#isScan scans}
-     */
-    public Connection connect(int slots, int scans, Worker worker) {
-        return connect(slots, scans, 0, worker);
-    }
-
-    /**
-     * Likewise, for a querier whose scans wait for a bucket most of the time.
-     *
-     * @param waitingScans how many scans it takes beyond its slots
+     * @param waitingScans further scans that it takes, which mostly wait for a bucket
      */
     public Connection connect(int slots, int scans, int waitingScans, Worker worker) {
         Connection connection = new Connection(scans, waitingScans, worker);
         boolean tooLate;
-        lock.lock();
-        try {
+        synchronized (this) {
             tooLate = closed;
             if (!tooLate) {
                 queriers.add(connection);
                 connection.setSlots(slots);
             }
-        } finally {
-            lock.unlock();
         }
         if (tooLate) {
             worker.dismiss();
         } else {
-            dispatch();
+            wakeUp();
         }
         return connection;
     }
@@ -297,16 +249,13 @@ public final class JobQueue implements AutoCloseable {
 
         /** Says how many jobs it can do at a time from now on; it may have more at the moment. */
         public void resize(int count) {
-            lock.lock();
-            try {
+            synchronized (JobQueue.this) {
                 if (!queriers.contains(this)) {
                     return;
                 }
                 setSlots(count);
-            } finally {
-                lock.unlock();
             }
-            dispatch();
+            wakeUp();
         }
 
         private void setSlots(int count) {
@@ -320,31 +269,25 @@ public final class JobQueue implements AutoCloseable {
         }
 
         private void ended(QueryTurns.Turn turn, boolean scan, long nanos) {
-            lock.lock();
-            try {
+            synchronized (JobQueue.this) {
                 turns.ended(turn, nanos);
                 busy--;
                 scanning -= scan ? 1 : 0;
-            } finally {
-                lock.unlock();
             }
-            dispatch();
+            wakeUp();
         }
 
         /** It is given no further jobs. Those that it has must still be reported. */
         @Override
         public void close() {
-            lock.lock();
-            try {
+            synchronized (JobQueue.this) {
                 if (!queriers.remove(this)) {
                     return;
                 }
                 setSlots(0);
-            } finally {
-                lock.unlock();
             }
             // A job may have waited for this one, as all others had tried it.
-            dispatch();
+            wakeUp();
         }
     }
 
@@ -379,52 +322,43 @@ public final class JobQueue implements AutoCloseable {
             assignment.onCancel(listener);
         }
 
-        /** Once, also where an outcome that cannot be taken in is followed by a failure. */
-        private void makeRoom() {
-            if (ended.compareAndSet(false, true)) {
-                querier.ended(turn, scan, System.nanoTime() - began);
+        private void end(Runnable outcome) {
+            try {
+                outcome.run();
+            } finally {
+                // Once, also where an outcome that cannot be taken in is followed by a failure.
+                if (ended.compareAndSet(false, true)) {
+                    querier.ended(turn, scan, System.nanoTime() - began);
+                }
             }
         }
 
         @Override
         public void succeed(JobResult result) {
-            try {
-                assignment.succeed(result);
-            } finally {
-                makeRoom();
-            }
+            end(() -> assignment.succeed(result));
         }
 
         @Override
         public void fail(Throwable cause) {
-            try {
-                assignment.fail(cause);
-            } finally {
-                makeRoom();
-            }
+            end(() -> assignment.fail(cause));
         }
 
         @Override
         public void lost(String reason) {
-            try {
-                assignment.lost(reason);
-            } finally {
-                makeRoom();
-            }
+            end(() -> assignment.lost(reason));
         }
 
         @Override
         public void returned() {
-            try {
-                assignment.returned();
-            } finally {
-                makeRoom();
-            }
+            end(assignment::returned);
         }
     }
 
-    /** Gives jobs until there are none, or nobody has room, or somebody else sees to it. */
-    private void dispatch() {
+    /**
+     * Gives jobs until there are none, or nobody has room, or somebody else sees to it. Also for a
+     * source that had no job and may have one now.
+     */
+    void wakeUp() {
         for (Given next = nextGiven(); next != null; next = nextGiven()) {
             if (!next.querier.worker.give(next)) {
                 // First, or it would be given the same job again.
@@ -456,38 +390,23 @@ public final class JobQueue implements AutoCloseable {
     /** What there is to look through: queriers with room, and the queries to ask, in order. */
     private record Round(Room room, List<QueryTurns.Turn> turns) {}
 
-    private Round beginToLook() {
-        lock.lock();
-        try {
-            if (looking) {
-                news = true;
-                return null;
-            }
-            looking = true;
-            return newRound();
-        } finally {
-            lock.unlock();
+    private synchronized Round beginToLook() {
+        if (looking) {
+            news = true;
+            return null;
         }
+        looking = true;
+        return newRound();
     }
 
     /** Another round if there is news; else null, and nobody looks any more. */
-    private Round lookAgain() {
-        lock.lock();
-        try {
-            looking = news;
-            return looking ? newRound() : null;
-        } finally {
-            lock.unlock();
-        }
+    private synchronized Round lookAgain() {
+        looking = news;
+        return looking ? newRound() : null;
     }
 
-    private void endToLook() {
-        lock.lock();
-        try {
-            looking = false;
-        } finally {
-            lock.unlock();
-        }
+    private synchronized void endToLook() {
+        looking = false;
     }
 
     private Round newRound() {
@@ -530,60 +449,37 @@ public final class JobQueue implements AutoCloseable {
         return null;
     }
 
-    private void take(QueryTurns.Turn turn, Connection querier, boolean scan) {
-        lock.lock();
-        try {
-            turns.taken(turn);
-            querier.busy++;
-            querier.scanning += scan ? 1 : 0;
-            firstQuerier = (firstQuerier + 1) % Math.max(1, queriers.size());
-        } finally {
-            lock.unlock();
-        }
+    private synchronized void take(QueryTurns.Turn turn, Connection querier, boolean scan) {
+        turns.taken(turn);
+        querier.busy++;
+        querier.scanning += scan ? 1 : 0;
+        firstQuerier = (firstQuerier + 1) % Math.max(1, queriers.size());
     }
 
     /** Whether no query is admitted, offers jobs, or has one under way. */
-    boolean isIdle() {
-        lock.lock();
-        try {
-            return outstanding.isEmpty()
-                    && turns.isEmpty()
-                    && queriers.stream().allMatch(querier -> querier.busy == 0);
-        } finally {
-            lock.unlock();
-        }
+    synchronized boolean isIdle() {
+        return outstanding.isEmpty()
+                && turns.isEmpty()
+                && queriers.stream().allMatch(querier -> querier.busy == 0);
     }
 
     /** How many jobs queriers can do at a time, all together. */
-    public int slots() {
-        lock.lock();
-        try {
-            return slots;
-        } finally {
-            lock.unlock();
-        }
+    public synchronized int slots() {
+        return slots;
     }
 
     /** How many {@linkplain Job#isScan scans} they take at a time. */
-    int scanSlots() {
-        lock.lock();
-        try {
-            return queriers.stream().mapToInt(Connection::scanSlots).sum();
-        } finally {
-            lock.unlock();
-        }
+    synchronized int scanSlots() {
+        return queriers.stream().mapToInt(Connection::scanSlots).sum();
     }
 
     /** Lets queriers go. */
     @Override
     public void close() {
         List<Connection> left;
-        lock.lock();
-        try {
+        synchronized (this) {
             closed = true;
             left = List.copyOf(queriers);
-        } finally {
-            lock.unlock();
         }
         left.forEach(querier -> querier.worker.dismiss());
     }

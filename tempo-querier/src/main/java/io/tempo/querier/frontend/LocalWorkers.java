@@ -18,11 +18,6 @@ public final class LocalWorkers implements AutoCloseable {
     private final ExecutorService threads;
     private final JobQueue.Connection connection;
 
-    /** Starts {@code width} workers. */
-    public LocalWorkers(JobQueue queue, JobRunner runner, int width) {
-        this(queue, runner, width, width, 0);
-    }
-
     /**
      * Starts {@code width} workers, of which {@code scans} may scan blocks at a time, and more
      * workers for scans that wait for a bucket.

@@ -1,6 +1,7 @@
 package io.tempo.querier.frontend;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,17 +23,14 @@ final class QueryTurns {
 
     /** One tenant's queries, in order of arrival. */
     private static final class Queries {
-        final List<Waiting> all = new ArrayList<>();
+        final List<Turn> all = new ArrayList<>();
         int turns;
 
-        List<Waiting> inOrder() {
-            List<Waiting> order = new ArrayList<>(all);
-            order.sort(Comparator.comparingInt(Waiting::length));
+        List<Turn> inOrder() {
+            List<Turn> order = new ArrayList<>(all);
+            order.sort(Comparator.comparingInt(Turn::length));
             if (turns % PATIENCE == PATIENCE - 1) {
-                Waiting patient = order.getFirst();
-                for (Waiting query : order) {
-                    patient = query.lastTurn < patient.lastTurn ? query : patient;
-                }
+                Turn patient = Collections.min(order, Comparator.comparingInt(q -> q.lastTurn));
                 order.remove(patient);
                 order.addFirst(patient);
             }
@@ -40,42 +38,33 @@ final class QueryTurns {
         }
     }
 
-    /** A query, and the time that its jobs have taken. */
-    private static final class Waiting {
-        final JobQueue.Source source;
-        long nanos;
-        int lastTurn;
+    /** A query that may have a job, and the time that its jobs have taken. */
+    static final class Turn {
+        private final String tenant;
+        private final JobQueue.Source source;
+        private long nanos;
+        private int lastTurn;
 
-        Waiting(JobQueue.Source source, int turn) {
+        private Turn(String tenant, JobQueue.Source source, int turn) {
+            this.tenant = tenant;
             this.source = source;
             this.lastTurn = turn;
         }
 
+        JobQueue.Source source() {
+            return source;
+        }
+
         /** 0 up to half a second, 1 up to half a minute, and so on. */
-        int length() {
+        private int length() {
             int bits = Long.SIZE - Long.numberOfLeadingZeros(nanos >> 29);
             return (bits + 5) / 6;
         }
     }
 
-    /** A query that may have a job. */
-    static final class Turn {
-        private final String tenant;
-        private final Waiting query;
-
-        private Turn(String tenant, Waiting query) {
-            this.tenant = tenant;
-            this.query = query;
-        }
-
-        JobQueue.Source source() {
-            return query.source;
-        }
-    }
-
     void add(String tenant, JobQueue.Source source) {
         Queries queries = tenants.computeIfAbsent(tenant, name -> new Queries());
-        queries.all.add(new Waiting(source, queries.turns));
+        queries.all.add(new Turn(tenant, source, queries.turns));
     }
 
     void remove(String tenant, JobQueue.Source source) {
@@ -90,9 +79,7 @@ final class QueryTurns {
     /** All queries, in the order in which to ask them until one has a job. */
     List<Turn> inOrder() {
         List<Turn> turns = new ArrayList<>();
-        tenants.forEach(
-                (tenant, queries) ->
-                        queries.inOrder().forEach(q -> turns.add(new Turn(tenant, q))));
+        tenants.values().forEach(queries -> turns.addAll(queries.inOrder()));
         return turns;
     }
 
@@ -103,12 +90,12 @@ final class QueryTurns {
             return; // its last query has ended meanwhile
         }
         tenants.put(turn.tenant, queries);
-        turn.query.lastTurn = ++queries.turns;
+        turn.lastTurn = ++queries.turns;
     }
 
     /** Accounts for a job that has finished or failed. */
     void ended(Turn turn, long nanos) {
-        turn.query.nanos += nanos;
+        turn.nanos += nanos;
     }
 
     boolean isEmpty() {

@@ -34,17 +34,6 @@ public record TagNamesTask(
         scopes = Set.copyOf(scopes);
     }
 
-    /** A task that may use indexes. */
-    public TagNamesTask(
-            Set<AttributeScope> scopes,
-            SpanFilter filter,
-            int limitPerScope,
-            long maxBytes,
-            long startNanos,
-            long endNanos) {
-        this(scopes, filter, limitPerScope, maxBytes, startNanos, endNanos, true);
-    }
-
     @Override
     public Condition condition() {
         return filter.condition();

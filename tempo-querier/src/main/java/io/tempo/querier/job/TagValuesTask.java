@@ -31,17 +31,6 @@ public record TagValuesTask(
         boolean usesIndex)
         implements Task.OfTables<Answer.Values> {
 
-    /** A task that may use indexes. */
-    public TagValuesTask(
-            FieldExpression.Field field,
-            SpanFilter filter,
-            int limit,
-            long maxBytes,
-            long startNanos,
-            long endNanos) {
-        this(field, filter, limit, maxBytes, startNanos, endNanos, true);
-    }
-
     @Override
     public Condition condition() {
         return filter.condition();

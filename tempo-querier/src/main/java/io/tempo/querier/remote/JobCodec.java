@@ -320,7 +320,8 @@ final class JobCodec {
                 message.getLimitPerScope(),
                 message.getMaxBytes(),
                 message.getWindow().getStartNanos(),
-                message.getWindow().getEndNanos());
+                message.getWindow().getEndNanos(),
+                true);
     }
 
     private static TagValuesTask values(TagValuesMessage message) {

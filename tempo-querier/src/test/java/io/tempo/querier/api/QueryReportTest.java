@@ -75,7 +75,7 @@ final class QueryReportTest {
                     go.acquireUninterruptibly();
                     return querier.run(job, control);
                 };
-        try (LocalWorkers workers = new LocalWorkers(kit.queue, inTurn, 1);
+        try (LocalWorkers workers = new LocalWorkers(kit.queue, inTurn, 1, 1, 0);
                 JobQueue queue = kit.queue) {
             QueryReport report = new QueryReport(0, Long.MAX_VALUE);
             SearchAnswer answer = search(kit, "{ }", 1, report, soFar -> go.release());
@@ -145,7 +145,7 @@ final class QueryReportTest {
     @Test
     void theLongestTracesAreThoseOfAllBlocks() throws Exception {
         FrontendKit kit = new FrontendKit();
-        try (LocalWorkers workers = new LocalWorkers(kit.queue, new Querier(kit.store), 2);
+        try (LocalWorkers workers = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
                 JobQueue queue = kit.queue) {
             for (String filter : new String[] {"{ }", "{ status = error }"}) {
                 List<TraceMatch> all =

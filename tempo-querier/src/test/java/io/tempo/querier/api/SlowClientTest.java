@@ -40,7 +40,7 @@ final class SlowClientTest {
     void start() throws Exception {
         kit = new FrontendKit();
         LargeTraces.storeHalves(kit, 1, SPANS);
-        workers = new LocalWorkers(kit.queue, new Querier(kit.store), 2);
+        workers = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
         api =
                 new QueryApi(
                         kit.frontend,

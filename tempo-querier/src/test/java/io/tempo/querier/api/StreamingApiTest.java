@@ -71,7 +71,9 @@ final class StreamingApiTest {
                             }
                             return querier.run(job, control);
                         },
-                        1);
+                        1,
+                        1,
+                        0);
         api =
                 new QueryApi(
                         kit.frontend,

@@ -34,7 +34,7 @@ final class TraceMemoryTest {
     }
 
     private static void with(FrontendKit kit, JobRunner querier, Body body) throws Exception {
-        LocalWorkers workers = new LocalWorkers(kit.queue, querier, 2);
+        LocalWorkers workers = new LocalWorkers(kit.queue, querier, 2, 2, 0);
         try {
             body.run();
         } finally {

@@ -71,7 +71,9 @@ final class TraceStreamTest {
                             }
                             return querier.run(job, control);
                         },
-                        2);
+                        2,
+                        2,
+                        0);
         api =
                 new QueryApi(
                         kit.frontend,

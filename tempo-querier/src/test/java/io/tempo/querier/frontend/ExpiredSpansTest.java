@@ -71,7 +71,7 @@ final class ExpiredSpansTest {
                     return new Querier(kit.store).run(job, control);
                 };
 
-        try (var _ = new LocalWorkers(kit.queue, querier, 2);
+        try (var _ = new LocalWorkers(kit.queue, querier, 2, 2, 0);
                 JobQueue _ = kit.queue) {
             SearchTask orphans =
                     FrontendKit.search("{ name = \"parent\" } !> { name = \"child\" }", 10);
@@ -147,7 +147,7 @@ final class ExpiredSpansTest {
         for (int block = 1; block < FrontendKit.BLOCKS; block++) {
             kit.list(block);
         }
-        try (var _ = new LocalWorkers(kit.queue, new Querier(kit.store), 2);
+        try (var _ = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
                 JobQueue _ = kit.queue) {
             return kit.frontend.metrics(
                     FrontendKit.query(),

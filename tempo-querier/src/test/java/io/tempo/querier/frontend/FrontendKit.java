@@ -383,7 +383,8 @@ public final class FrontendKit {
                                 0,
                                 0,
                                 START,
-                                END),
+                                END,
+                                true),
                         PartialAnswers.unwanted());
         var values =
                 frontend.tagValues(
@@ -394,7 +395,8 @@ public final class FrontendKit {
                                 0,
                                 0,
                                 START,
-                                END),
+                                END,
+                                true),
                         PartialAnswers.unwanted());
         Map<AttributeScope, Set<String>> sorted = new TreeMap<>();
         names.found().names().forEach((scope, keys) -> sorted.put(scope, new TreeSet<>(keys)));

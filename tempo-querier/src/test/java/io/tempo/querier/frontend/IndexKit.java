@@ -92,7 +92,7 @@ public final class IndexKit {
                             Clock.systemUTC());
             querier =
                     new Querier(own, liveStores).with(scans, new IndexStore(own, 32 << 20), false);
-            workers = new LocalWorkers(queue, wire.apply(querier), 2);
+            workers = new LocalWorkers(queue, wire.apply(querier), 2, 2, 0);
         }
 
         @Override

@@ -224,7 +224,13 @@ final class IndexedQueriesTest {
         try (IndexKit.Server server = FORTNIGHT.server()) {
             var names =
                     new TagNamesTask(
-                            EnumSet.of(AttributeScope.SPAN), SpanFilter.ALL, 0, 0, start, END);
+                            EnumSet.of(AttributeScope.SPAN),
+                            SpanFilter.ALL,
+                            0,
+                            0,
+                            start,
+                            END,
+                            true);
             assertThat(
                             server.frontend
                                     .tagNames(FrontendKit.query(), names, unwanted())
@@ -238,7 +244,8 @@ final class IndexedQueriesTest {
                             0,
                             0,
                             start,
-                            END);
+                            END,
+                            true);
             assertThat(
                             server.frontend
                                     .tagValues(FrontendKit.query(), values, unwanted())

@@ -103,8 +103,8 @@ final class JobQueueTest {
         kit = new FrontendKit();
         Keeping small = new Keeping();
         Keeping large = new Keeping();
-        kit.queue.connect(2, small);
-        kit.queue.connect(4, large);
+        kit.queue.connect(2, 2, 0, small);
+        kit.queue.connect(4, 4, 0, large);
         assertThat(kit.queue.slots()).isEqualTo(6);
         CompletableFuture<SearchAnswer> answer = search();
         List<JobQueue.Assignment> ofSmall = new ArrayList<>();
@@ -130,7 +130,7 @@ final class JobQueueTest {
         kit.list(1);
         kit.list(2);
         Keeping querier = new Keeping();
-        kit.queue.connect(6, 1, querier);
+        kit.queue.connect(6, 1, 0, querier);
         CompletableFuture<SearchAnswer> answer = search();
         List<JobQueue.Assignment> given = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
@@ -164,13 +164,13 @@ final class JobQueueTest {
     void aQuerierWithLessToDoIsNext() throws Exception {
         kit = new FrontendKit();
         Keeping busy = new Keeping();
-        kit.queue.connect(6, busy);
+        kit.queue.connect(6, 6, 0, busy);
         CompletableFuture<SearchAnswer> first = search();
         for (int i = 0; i < 6; i++) {
             busy.jobs.take();
         }
         Keeping idle = new Keeping();
-        kit.queue.connect(3, idle);
+        kit.queue.connect(3, 3, 0, idle);
         // Connecting alone gives it what waits.
         for (int i = 0; i < 3; i++) {
             idle.jobs.take();
@@ -183,7 +183,7 @@ final class JobQueueTest {
         kit = new FrontendKit();
         AtomicInteger returned = new AtomicInteger();
         Keeping leaving = new Keeping();
-        JobQueue.Connection connection = kit.queue.connect(1, leaving);
+        JobQueue.Connection connection = kit.queue.connect(1, 1, 0, leaving);
         CompletableFuture<SearchAnswer> answer = search();
         while (returned.getAndIncrement() < 10) {
             leaving.jobs.take().returned();
@@ -191,7 +191,7 @@ final class JobQueueTest {
         JobQueue.Assignment last = leaving.jobs.take();
         connection.close();
         assertThat(kit.queue.slots()).isZero();
-        LocalWorkers staying = new LocalWorkers(kit.queue, new Querier(kit.store), 2);
+        LocalWorkers staying = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
         last.returned();
         assertThat(answer.get().traces()).hasSize(FrontendKit.TRACES);
         assertThat(leaving.jobs).as("it has left").isEmpty();
@@ -202,7 +202,7 @@ final class JobQueueTest {
     void aJobThatIsLostAgainAndAgainFailsItsQuery() throws Exception {
         kit = new FrontendKit();
         Keeping dying = new Keeping();
-        kit.queue.connect(1, dying);
+        kit.queue.connect(1, 1, 0, dying);
         CompletableFuture<SearchAnswer> answer = search();
         while (!answer.isDone()) {
             JobQueue.Assignment job = dying.jobs.poll();
@@ -221,7 +221,7 @@ final class JobQueueTest {
     void aQuerierIsToldAtOnceThatNobodyWaits() throws Exception {
         kit = new FrontendKit();
         Keeping querier = new Keeping();
-        kit.queue.connect(2, querier);
+        kit.queue.connect(2, 2, 0, querier);
         CompletableFuture<SearchAnswer> answer = search();
         JobQueue.Assignment one = querier.jobs.take();
         JobQueue.Assignment two = querier.jobs.take();
@@ -250,11 +250,11 @@ final class JobQueueTest {
     void queriersAreDismissedWhenTheQueueCloses() throws Exception {
         kit = new FrontendKit();
         Keeping early = new Keeping();
-        kit.queue.connect(1, early);
+        kit.queue.connect(1, 1, 0, early);
         kit.queue.close();
         assertThat(early.dismissed).isTrue();
         Keeping late = new Keeping();
-        kit.queue.connect(1, late);
+        kit.queue.connect(1, 1, 0, late);
         assertThat(late.dismissed).isTrue();
     }
 
@@ -264,6 +264,8 @@ final class JobQueueTest {
         AtomicInteger asked = new AtomicInteger();
         kit.queue.connect(
                 1,
+                1,
+                0,
                 new JobQueue.Worker() {
                     @Override
                     public boolean give(JobQueue.Assignment job) {
@@ -275,7 +277,7 @@ final class JobQueueTest {
                     public void dismiss() {}
                 });
         CompletableFuture<SearchAnswer> answer = search();
-        LocalWorkers staying = new LocalWorkers(kit.queue, new Querier(kit.store), 2);
+        LocalWorkers staying = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
         assertThat(answer.get().traces()).hasSize(FrontendKit.TRACES);
         assertThat(asked).hasValue(1);
         staying.close();
@@ -315,7 +317,7 @@ final class JobQueueTest {
     void anOutcomeThatCannotBeTakenInMakesRoomOnce() throws InterruptedException {
         JobQueue queue = new JobQueue(10, new FrontendMetrics(new SimpleMeterRegistry()));
         Keeping querier = new Keeping();
-        queue.connect(1, querier);
+        queue.connect(1, 1, 0, querier);
         queue.admit("t").add(room -> new JobQueue.Offer(new Stubborn(), false, new HashSet<>()));
         for (int i = 0; i < 3; i++) {
             JobQueue.Assignment job = querier.jobs.take();
@@ -346,7 +348,7 @@ final class JobQueueTest {
                     return null;
                 });
         Keeping querier = new Keeping();
-        queue.connect(1, querier);
+        queue.connect(1, 1, 0, querier);
         assertThat(querier.jobs).hasSize(1);
     }
 
@@ -358,6 +360,7 @@ final class JobQueueTest {
             queue.connect(
                     20,
                     2,
+                    0,
                     new TestWorker(job -> job.succeed(querier.run(job.job(), job.control()))));
             assertThat(small.metricsJobs()).isEqualTo(2);
             assertThat(small.tablesSearched("{ }")).as("the newest of each job").isBetween(1, 2);

@@ -86,7 +86,8 @@ final class LargeStoreTest {
                             0,
                             0,
                             START,
-                            end);
+                            end,
+                            true);
             assertThat(
                             server.frontend
                                     .tagValues(FrontendKit.query(), services, unwanted())

@@ -235,7 +235,7 @@ final class QueriesAtOnceTest {
         private volatile JobQueue.Connection connection;
 
         void connect() {
-            connection = queue.connect(1 + random.nextInt(4), this);
+            connection = queue.connect(1 + random.nextInt(4), Integer.MAX_VALUE, 0, this);
         }
 
         @Override

@@ -48,7 +48,7 @@ final class QueryFrontendTest {
 
     private static void with(FrontendKit kit, JobRunner runner, int width, Body body)
             throws Exception {
-        LocalWorkers workers = new LocalWorkers(kit.queue, runner, width);
+        LocalWorkers workers = new LocalWorkers(kit.queue, runner, width, width, 0);
         try {
             body.run();
         } finally {
@@ -239,6 +239,8 @@ final class QueryFrontendTest {
         ExecutorService threads = Executors.newFixedThreadPool(2);
         kit.queue.connect(
                 2,
+                2,
+                0,
                 new TestWorker(
                         job ->
                                 threads.execute(
@@ -397,7 +399,7 @@ final class QueryFrontendTest {
             a.add(busy);
             a.add(alsoBusy);
             b.add(modest);
-            kit.queue.connect(40, new TestWorker(job -> {}));
+            kit.queue.connect(40, 40, 0, new TestWorker(job -> {}));
             assertThat(modest.given).isEqualTo(20);
             assertThat(busy.given).as("the first of two that have taken no time").isEqualTo(18);
             assertThat(alsoBusy.given).as("each eighth turn").isEqualTo(2);
@@ -574,7 +576,7 @@ final class QueryFrontendTest {
         }
         stranded.poll();
 
-        try (var _ = new LocalWorkers(stranded.queue, new Querier(stranded.store), 2);
+        try (var _ = new LocalWorkers(stranded.queue, new Querier(stranded.store), 2, 2, 0);
                 JobQueue _ = stranded.queue) {
             TraceId id = FrontendKit.section(0).traceId(0);
             assertThat(stranded.trace(id, 0).trace().getResourceSpansCount()).isZero();

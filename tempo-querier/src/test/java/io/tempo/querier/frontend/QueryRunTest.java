@@ -85,7 +85,7 @@ final class QueryRunTest {
     @Test
     void aJobIsDoneAgainHoweverManyResultsWaitForIt() throws Exception {
         int count = 200;
-        queue.connect(100, new TestWorker(given::add));
+        queue.connect(100, 100, 0, new TestWorker(given::add));
         CompletableFuture<Void> query =
                 run(
                         new TestMerger(this::merge, true).plan(jobs(count), count, 2));
@@ -119,7 +119,7 @@ final class QueryRunTest {
 
     @Test
     void aResultWithoutMemoryToWaitInIsComputedAgainWhenItIsNext() throws Exception {
-        queue.connect(3, new TestWorker(given::add));
+        queue.connect(3, 3, 0, new TestWorker(given::add));
         List<PlannedJob> jobs = jobs(3);
         CompletableFuture<Void> query =
                 run(new TestMerger(this::merge, true).plan(jobs, 3, 1));
@@ -142,7 +142,7 @@ final class QueryRunTest {
 
     @Test
     void jobsWaitUntilThereIsRoomForResultsLikeTheLargest() throws Exception {
-        queue.connect(2, new TestWorker(given::add));
+        queue.connect(2, 2, 0, new TestWorker(given::add));
         CompletableFuture<Void> query = run(new TestMerger(this::merge, true).plan(jobs(3), 3, 1));
         JobQueue.Assignment first = given.take();
         given.take().succeed(large());
@@ -156,7 +156,7 @@ final class QueryRunTest {
 
     @Test
     void aQueryThatFailsGivesBackTheMemoryOfItsWaitingResults() throws Exception {
-        queue.connect(2, new TestWorker(given::add));
+        queue.connect(2, 2, 0, new TestWorker(given::add));
         CompletableFuture<Void> query =
                 run(new TestMerger(this::merge, true).plan(jobs(2), 2, 1));
         JobQueue.Assignment first = given.take();
@@ -170,7 +170,7 @@ final class QueryRunTest {
 
     @Test
     void thePartsOfASplitJobAreMergedInItsPlace() throws Exception {
-        queue.connect(100, new TestWorker(given::add));
+        queue.connect(100, 100, 0, new TestWorker(given::add));
         List<PlannedJob> single = jobs(5);
         PlannedJob shared = job(new Scope.Partitions(List.of(1, 2, 3), StoredBlocks.NONE));
         List<PlannedJob> jobs = List.of(single.getFirst(), shared, single.getLast());
@@ -210,7 +210,7 @@ final class QueryRunTest {
     }
 
     private CompletableFuture<Void> runShared(Integer... partitions) {
-        queue.connect(100, new TestWorker(given::add));
+        queue.connect(100, 100, 0, new TestWorker(given::add));
         PlannedJob shared = job(new Scope.Partitions(List.of(partitions), StoredBlocks.NONE));
         return run(
                 new TestMerger(this::merge, true).plan(List.of(shared), 9, 2));
@@ -221,7 +221,7 @@ final class QueryRunTest {
     }
 
     private CompletableFuture<Void> runWithHeadStart(long nanos, Predicate<PlannedJob> needed) {
-        queue.connect(100, new TestWorker(given::add));
+        queue.connect(100, 100, 0, new TestWorker(given::add));
         return run(
                 new TestMerger(
                                 needed,
@@ -272,7 +272,7 @@ final class QueryRunTest {
     /** A querier that does one job at a time, and keeps it. */
     private final class One implements JobQueue.Worker {
         final LinkedBlockingQueue<JobQueue.Assignment> jobs = new LinkedBlockingQueue<>();
-        final JobQueue.Connection connection = queue.connect(1, this);
+        final JobQueue.Connection connection = queue.connect(1, 1, 0, this);
 
         @Override
         public boolean give(JobQueue.Assignment job) {
@@ -327,7 +327,7 @@ final class QueryRunTest {
         AtomicBoolean gone = new AtomicBoolean();
         AtomicBoolean viewIsFree = new AtomicBoolean();
         CountDownLatch cancelled = new CountDownLatch(2);
-        queue.connect(2, new TestWorker(given::add));
+        queue.connect(2, 2, 0, new TestWorker(given::add));
         List<PlannedJob> jobs =
                 List.of(job(new Scope.Live(null)), job(new Scope.StoredBlock(null, 0, 1)));
         CompletableFuture<Boolean> freeAtTheEnd =

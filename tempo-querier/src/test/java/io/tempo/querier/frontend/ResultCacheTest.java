@@ -68,7 +68,7 @@ final class ResultCacheTest {
     private void start(String yaml) throws IOException {
         kit = new FrontendKit(yaml);
         kit.results.resize(1 << 24);
-        workers = new LocalWorkers(kit.queue, this::run, 2);
+        workers = new LocalWorkers(kit.queue, this::run, 2, 2, 0);
     }
 
     private JobResult run(Job job, JobControl control) {

@@ -83,7 +83,7 @@ abstract class LiveStoresFixture {
         }
         someTrace = FrontendKit.section(4).traceId(0).toHex();
         FrontendKit all = new FrontendKit();
-        try (LocalWorkers queriers = new LocalWorkers(all.queue, new Querier(all.store), 2);
+        try (LocalWorkers queriers = new LocalWorkers(all.queue, new Querier(all.store), 2, 2, 0);
                 var queue = all.queue) {
             EXPECTED.putAll(answers(all));
         }

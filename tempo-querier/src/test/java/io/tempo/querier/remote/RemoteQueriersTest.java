@@ -136,7 +136,7 @@ final class RemoteQueriersTest {
     @Test
     void answersAreThoseOfQueriersInTheProcess() throws Exception {
         FrontendKit local = new FrontendKit();
-        LocalWorkers workers = new LocalWorkers(local.queue, new Querier(local.store), 2);
+        LocalWorkers workers = new LocalWorkers(local.queue, new Querier(local.store), 2, 2, 0);
         try (JobPuller querier = querier(new Querier(kit.store), 3, MAX_MESSAGE)) {
             for (String query : SEARCHES) {
                 assertThat(kit.searchText(query, 12))

@@ -126,7 +126,9 @@ class QuerySequencesTest {
                 new LocalWorkers(
                         queue,
                         new Querier(store).with(ScanScheduler.standalone(), indexes, false),
-                        2);
+                        2,
+                        2,
+                        0);
         final BlockListPoller poller =
                 new BlockListPoller(
                         store,
