@@ -64,12 +64,7 @@ final class AnswerCodec {
                                         .addAllGone(
                                                 work.gone().stream().map(UUID::toString).toList()));
         result.sections().ifPresent(blocks -> done.setSections(StoredBlocks.of(blocks).toBytes()));
-        result.starts()
-                .ifPresent(
-                        starts ->
-                                done.getStartsBuilder()
-                                        .setStartNanos(starts.min())
-                                        .setEndNanos(starts.max()));
+        result.starts().map(SplitCodec::window).ifPresent(done::setStarts);
         switch (result.answer()) {
             case Answer.Traces traces -> done.setTraces(traces(traces));
             case Answer.Names names -> done.setNames(names(names));

@@ -149,11 +149,6 @@ public final class FrontendPullers implements AutoCloseable {
                         + (pullers.isEmpty() ? " was found" : " is connected"));
     }
 
-    /** Frontends that jobs are taken from now, or will be once they are connected. */
-    Set<Endpoint> frontends() {
-        return Set.copyOf(pullers.keySet());
-    }
-
     private void keepCurrent() {
         try {
             while (true) {

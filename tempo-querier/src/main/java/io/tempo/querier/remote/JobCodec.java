@@ -111,14 +111,10 @@ final class JobCodec {
                 message.setBlocks(blocks);
             }
             case Scope.Partitions recent -> message.setPartition(partitions(recent));
-            case Scope.Places places -> throw recent();
-            case Scope.Live live -> throw recent();
-            case Scope.LocalBlock local -> throw recent();
+            case Scope.Places _, Scope.Live _, Scope.LocalBlock _ ->
+                    throw new IllegalArgumentException(
+                            "a job on in-process recent data cannot be sent to another process");
         }
-    }
-
-    private static IllegalArgumentException recent() {
-        return new IllegalArgumentException("a job on in-process recent data cannot be sent to another process");
     }
 
     private static Window window(Task.OfTables<?> task) {

@@ -4,6 +4,7 @@ import io.tempo.core.jobs.JobDone;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.jobs.JobMessage;
+import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.search.AnswerTooLargeException;
@@ -28,22 +29,14 @@ record JobExecution(int maxMessageBytes) {
 
     private static final Logger log = LoggerFactory.getLogger(JobExecution.class);
 
-    /** What came of a job. Ids are not set. */
-    sealed interface Outcome {
-
-        record Done(JobDone.Builder message) implements Outcome {}
-
-        record Failed(JobFailed.Builder message) implements Outcome {}
-    }
-
     /** What does a job. */
     @FunctionalInterface
     interface Work {
         JobResult run(Job job, JobControl control) throws RecentPartitions.NotOwnedException;
     }
 
-    /** Does a job; whatever it fails with becomes an outcome. */
-    Outcome run(JobMessage message, JobControl control, Work work) {
+    /** Does a job; whatever it fails with becomes an outcome. Its id is not set. */
+    RecentJobOutcome.Builder run(JobMessage message, JobControl control, Work work) {
         Job job;
         try {
             job = JobCodec.decode(message);
@@ -53,11 +46,11 @@ record JobExecution(int maxMessageBytes) {
         }
         try {
             JobDone.Builder done =
-                    AnswerCodec.encode(work.run(job, new Bounded(control, maxMessageBytes)))
+                    AnswerCodec.encode(work.run(job, control))
                             .setPartitions(job.scope().partitionCount());
             int bytes = done.buildPartial().getSerializedSize();
             return bytes <= maxMessageBytes
-                    ? new Outcome.Done(done)
+                    ? RecentJobOutcome.newBuilder().setDone(done)
                     : failure(
                             JobFailureKind.TOO_LARGE,
                             "a part of the answer has "
@@ -67,8 +60,8 @@ record JobExecution(int maxMessageBytes) {
         } catch (CancellationException e) {
             return failure(JobFailureKind.LOST, "the job was cancelled");
         } catch (SplitJobException e) {
-            Outcome.Failed split = failure(JobFailureKind.SPLIT, e.getMessage());
-            split.message().setPartitionsPerJob(e.partitionsPerJob());
+            RecentJobOutcome.Builder split = failure(JobFailureKind.SPLIT, e.getMessage());
+            split.getFailedBuilder().setPartitionsPerJob(e.partitionsPerJob());
             return split;
         } catch (RecentPartitions.NotOwnedException e) {
             return failure(JobFailureKind.NOT_OWNED, e.getMessage());
@@ -77,9 +70,11 @@ record JobExecution(int maxMessageBytes) {
         } catch (AnswerTooLargeException | SeriesLimitException e) {
             return failure(JobFailureKind.TOO_LARGE, e.getMessage());
         } catch (MemoryRefusedException e) {
-            Outcome.Failed refusal =
-                    failure(e.isRetryable() ? JobFailureKind.LOST : JobFailureKind.TOO_LARGE, e.getMessage());
-            refusal.message().setShortOfMemory(e.isRetryable());
+            RecentJobOutcome.Builder refusal =
+                    failure(
+                            e.isRetryable() ? JobFailureKind.LOST : JobFailureKind.TOO_LARGE,
+                            e.getMessage());
+            refusal.getFailedBuilder().setShortOfMemory(e.isRetryable());
             return refusal;
         } catch (Throwable t) {
             // Somebody waits for an outcome, whatever it is. Where it is an error, another querier
@@ -93,31 +88,8 @@ record JobExecution(int maxMessageBytes) {
         }
     }
 
-    /** Whoever waits for a job, over a line that takes so much. */
-    private record Bounded(JobControl control, int maxMessageBytes) implements JobControl {
-
-        @Override
-        public boolean isCancelled() {
-            return control.isCancelled();
-        }
-
-        @Override
-        public long floorNanos() {
-            return control.floorNanos();
-        }
-
-        @Override
-        public long sequence() {
-            return control.sequence();
-        }
-
-        @Override
-        public long maxAnswerBytes() {
-            return Math.min(control.maxAnswerBytes(), maxMessageBytes);
-        }
-    }
-
-    static Outcome.Failed failure(JobFailureKind kind, String message) {
-        return new Outcome.Failed(JobFailed.newBuilder().setKind(kind).setMessage(message));
+    static RecentJobOutcome.Builder failure(JobFailureKind kind, String message) {
+        return RecentJobOutcome.newBuilder()
+                .setFailed(JobFailed.newBuilder().setKind(kind).setMessage(message));
     }
 }

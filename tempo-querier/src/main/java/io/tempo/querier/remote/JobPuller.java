@@ -11,6 +11,7 @@ import io.tempo.core.jobs.JobsGrpc;
 import io.tempo.core.jobs.QuerierHello;
 import io.tempo.core.jobs.QuerierMessage;
 import io.tempo.core.jobs.QuerierSlots;
+import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobRunner;
@@ -244,11 +245,11 @@ public final class JobPuller implements AutoCloseable {
         }
 
         private void start(JobGiven given) {
-            Running job = new Running(given.getId(), given.getFloorNanos());
+            Running job = new Running(given, maxMessageBytes - ENVELOPE_BYTES);
             synchronized (this) {
                 running.put(given.getId(), job);
             }
-            workers.execute(() -> perform(given, job));
+            workers.execute(() -> perform(job));
         }
 
         private synchronized void cancel(long id) {
@@ -264,23 +265,21 @@ public final class JobPuller implements AutoCloseable {
             return running.values().stream().filter(job -> !job.cancelled).count();
         }
 
-        private void perform(JobGiven given, Running job) {
-            JobExecution execution = new JobExecution(maxMessageBytes - ENVELOPE_BYTES);
-            JobExecution.Outcome outcome = execution.run(given.getJob(), job, runner::run);
+        private void perform(Running job) {
+            long id = job.given.getId();
+            RecentJobOutcome.Builder outcome =
+                    new JobExecution(job.maxAnswerBytes).run(job.given.getJob(), job, runner::run);
             QuerierMessage message =
-                    switch (outcome) {
-                        case JobExecution.Outcome.Done done ->
-                                QuerierMessage.newBuilder()
-                                        .setDone(done.message().setId(given.getId()))
-                                        .build();
-                        case JobExecution.Outcome.Failed failed ->
-                                QuerierMessage.newBuilder()
-                                        .setFailed(failed.message().setId(given.getId()))
-                                        .build();
-                    };
+                    outcome.hasDone()
+                            ? QuerierMessage.newBuilder()
+                                    .setDone(outcome.getDoneBuilder().setId(id))
+                                    .build()
+                            : QuerierMessage.newBuilder()
+                                    .setFailed(outcome.getFailedBuilder().setId(id))
+                                    .build();
             synchronized (this) {
                 // For cancelled jobs as well: the frontend has no other job instead before that.
-                if (running.remove(given.getId()) != null) {
+                if (running.remove(id) != null) {
                     send(message);
                 }
                 notifyAll();
@@ -320,13 +319,13 @@ public final class JobPuller implements AutoCloseable {
 
     /** A job under way. */
     private static final class Running implements JobControl {
-        private final long id;
-        private final long floorNanos;
+        private final JobGiven given;
+        private final int maxAnswerBytes;
         private volatile boolean cancelled;
 
-        Running(long id, long floorNanos) {
-            this.id = id;
-            this.floorNanos = floorNanos;
+        Running(JobGiven given, int maxAnswerBytes) {
+            this.given = given;
+            this.maxAnswerBytes = maxAnswerBytes;
         }
 
         @Override
@@ -336,17 +335,17 @@ public final class JobPuller implements AutoCloseable {
 
         @Override
         public long floorNanos() {
-            return floorNanos;
+            return given.getFloorNanos();
         }
 
         @Override
         public long sequence() {
-            return id;
+            return given.getId();
         }
 
         @Override
-        public String toString() {
-            return "job " + id;
+        public long maxAnswerBytes() {
+            return maxAnswerBytes;
         }
     }
 }

@@ -86,7 +86,7 @@ final class LiveStoreCalls implements AutoCloseable {
                 waiting.forEach(late -> unreachable(late.member, after));
                 break;
             } else if (isOver(lastCall, client.settings().hedgingDelay())) {
-                waiting.forEach(slow -> client.slow(slow.member));
+                waiting.forEach(slow -> client.avoid(slow.member));
                 callNext();
             }
         }

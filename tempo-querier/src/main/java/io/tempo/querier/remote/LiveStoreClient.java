@@ -186,8 +186,8 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
                         < settings.backoff().after(since.failures).toNanos();
     }
 
-    /** Each time for twice as long. */
-    private void avoid(LiveStoreMember member) {
+    /** Asks other live-stores first until this one has answered, each time for twice as long. */
+    void avoid(LiveStoreMember member) {
         long now = System.nanoTime();
         avoided.merge(
                 member.address(),
@@ -221,11 +221,6 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
         stubs.remove(member.address());
         avoid(member);
         ownersDoubtful.run();
-    }
-
-    /** A live-store lets this wait; until it has answered others are asked first. */
-    void slow(LiveStoreMember member) {
-        avoid(member);
     }
 
     /** A live-store does not have a partition that it was thought to have. */

@@ -163,7 +163,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
 
         @Override
         public long maxAnswerBytes() {
-            return job.getMaxAnswerBytes();
+            return Math.min(job.getMaxAnswerBytes(), settings.maxAnswerBytes());
         }
 
         @Override
@@ -191,20 +191,15 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
             return outcome.result();
         }
 
-        void answer(JobExecution.Outcome outcome) {
+        void answer(RecentJobOutcome.Builder outcome) {
             if (abandoned) {
                 return;
             }
-            RecentJobOutcome.Builder message = RecentJobOutcome.newBuilder();
-            switch (outcome) {
-                case JobExecution.Outcome.Done done ->
-                        message.setDone(done.message())
-                                .setLagNanos(lag.toNanos())
-                                .setOlderBlocks(older.toBytes());
-                case JobExecution.Outcome.Failed failed -> message.setFailed(failed.message());
+            if (outcome.hasDone()) {
+                outcome.setLagNanos(lag.toNanos()).setOlderBlocks(older.toBytes());
             }
             try {
-                querier.onNext(message.build());
+                querier.onNext(outcome.build());
                 querier.onCompleted();
             } catch (RuntimeException gone) {
                 // Between the question whether it waits and the answer it may have gone.

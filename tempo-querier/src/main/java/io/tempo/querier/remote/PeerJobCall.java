@@ -7,6 +7,7 @@ import io.tempo.core.peers.Member;
 import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.Scope;
 
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
@@ -19,24 +20,6 @@ import java.util.concurrent.TimeoutException;
 record PeerJobCall(PeerClient client, Member member, Job job, JobControl control) {
     private static final long CANCEL_CHECK_MILLIS = 50;
 
-    /**
-     * Runs a job on the member's recent data.
-     *
-     * @throws IOException if the member does not answer
-     */
-    RecentJobOutcome recent() throws IOException {
-        return call(false);
-    }
-
-    /**
-     * Runs a job on stored blocks.
-     *
-     * @throws IOException if the member does not answer, or cannot read the store
-     */
-    RecentJobOutcome scan() throws IOException {
-        return call(true);
-    }
-
     private RecentJob message() {
         return RecentJob.newBuilder()
                 .setJob(JobCodec.encode(job))
@@ -46,7 +29,13 @@ record PeerJobCall(PeerClient client, Member member, Job job, JobControl control
                 .build();
     }
 
-    private RecentJobOutcome call(boolean readsStore) throws IOException {
+    /**
+     * Runs the job on the member's recent data, or on stored blocks.
+     *
+     * @throws IOException if the member does not answer, or cannot read the store
+     */
+    RecentJobOutcome run() throws IOException {
+        boolean readsStore = !(job.scope() instanceof Scope.Partitions);
         var stub = client.stub(member, RecentJobsGrpc.RecentJobsFutureStub.class);
         Future<RecentJobOutcome> call = client.watch(member, stub.run(message()));
         long began = System.nanoTime();

@@ -87,7 +87,7 @@ public final class PeerJobs implements JobRunner {
         if (unreachable.isPresent()) {
             throw new IOException(unreachable.get());
         }
-        RecentJobOutcome outcome = new PeerJobCall(client, member, job, control).recent();
+        RecentJobOutcome outcome = new PeerJobCall(client, member, job, control).run();
         if (outcome.hasDone()) {
             // Rare: the member has late spans, which the query also reads from object storage.
             Optional<StoredBlocks> more =

@@ -124,7 +124,7 @@ final class SplitCodec {
                 result.work().withUnreadable(problems));
     }
 
-    private static Window window(Bounds times) {
+    static Window window(Bounds times) {
         return Window.newBuilder().setStartNanos(times.min()).setEndNanos(times.max()).build();
     }
 

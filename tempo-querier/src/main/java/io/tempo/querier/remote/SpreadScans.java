@@ -75,7 +75,7 @@ public final class SpreadScans implements JobRunner {
 
     private Optional<JobResult> ask(Member owner, Job job, JobControl control) {
         try {
-            RecentJobOutcome outcome = new PeerJobCall(client, owner, job, control).scan();
+            RecentJobOutcome outcome = new PeerJobCall(client, owner, job, control).run();
             if (!outcome.hasDone()) {
                 throw new IOException(outcome.getFailed().getMessage());
             }

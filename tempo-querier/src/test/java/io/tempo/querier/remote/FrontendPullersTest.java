@@ -29,7 +29,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -126,13 +125,15 @@ final class FrontendPullersTest {
         awaitSlots(0, 6);
         lookupFails = true; // what was known stays
         assertThat(second.searchText("{ status = error }", 10)).contains("TraceMatch");
-        assertThat(querier.frontends()).containsExactly(two);
+        assertThat(second.queue.slots()).isEqualTo(6);
         lookupFails = false;
         known = List.of();
         second.queue.close();
         awaitSlots(0, 0);
-        Eventually.value("no frontend is left", querier::frontends, Set::isEmpty);
-        assertThat(querier.unreadyReason().orElseThrow()).contains("was found");
+        Eventually.value(
+                "no frontend is left",
+                querier::unreadyReason,
+                reason -> reason.orElse("").contains("was found"));
     }
 
     @Test
@@ -140,14 +141,14 @@ final class FrontendPullersTest {
         Endpoint one = serve(first);
         Endpoint two = serve(second);
         known = List.of(one, two);
-        FrontendPullers querier = querier(4, 0, new Querier(first.store));
+        querier(4, 0, new Querier(first.store));
         awaitSlots(2, 2);
         // An answer shows that the querier knows of the connection, too.
         assertThat(first.searchText("{ status = error }", 10)).contains("TraceMatch");
         known = List.of(two);
         int lookups = resolved.get();
         Eventually.until("names were looked up again", () -> resolved.get() > lookups + 2);
-        assertThat(querier.frontends()).containsExactlyInAnyOrder(one, two);
+        assertThat(List.of(first.queue.slots(), second.queue.slots())).containsExactly(2, 2);
         assertThat(first.searchText("{ status = error }", 10)).contains("TraceMatch");
         first.queue.close();
         awaitSlots(0, 4);

@@ -6,6 +6,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.jobs.JobMessage;
+import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -32,7 +33,7 @@ final class JobExecutionTest {
     private static final JobControl CONTROL = new PatientControl();
 
     private static JobFailureKind failure(JobMessage job, Throwable thrown) {
-        JobExecution.Outcome outcome =
+        RecentJobOutcome.Builder outcome =
                 new JobExecution(1 << 20)
                         .run(
                                 job,
@@ -43,7 +44,7 @@ final class JobExecutionTest {
                                     }
                                     throw (RuntimeException) thrown;
                                 });
-        return ((JobExecution.Outcome.Failed) outcome).message().getKind();
+        return outcome.getFailed().getKind();
     }
 
     @Test
