@@ -5,10 +5,9 @@ import com.google.protobuf.Message;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.tempo.querier.frontend.PartialAnswers;
 
-import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Streams an answer as it grows: now and then what is new since the last time, in the end all of
@@ -26,23 +25,22 @@ final class AnswerStream<M extends Message> implements PartialAnswers<M> {
     private static final long FIRST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ServerCallStreamObserver<M> client;
-    private final Function<M, M> difference;
-    private final Function<M, List<M>> split;
+    private final UnaryOperator<M> difference;
+    private final MessageSplitter splitter;
     private long sentNanos = System.nanoTime() - INTERVAL_NANOS + FIRST_NANOS;
 
     /**
      * A stream.
      *
      * @param difference what is new in a message; remembers what it has been given
-     * @param split cuts a message that is too large into several
      */
     AnswerStream(
             ServerCallStreamObserver<M> client,
-            Function<M, M> difference,
-            Function<M, List<M>> split) {
+            UnaryOperator<M> difference,
+            MessageSplitter splitter) {
         this.client = client;
         this.difference = difference;
-        this.split = split;
+        this.splitter = splitter;
     }
 
     @Override
@@ -67,6 +65,6 @@ final class AnswerStream<M extends Message> implements PartialAnswers<M> {
     }
 
     private void send(M message) {
-        split.apply(message).forEach(client::onNext);
+        splitter.split(message).forEach(client::onNext);
     }
 }

@@ -11,9 +11,6 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.PlainText;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,14 +26,12 @@ import java.util.regex.Pattern;
  */
 final class ApiHandler {
 
-    private static final Logger log = LoggerFactory.getLogger(ApiHandler.class);
-
     /** The preference of RFC 7240, section 4.3, in seconds. */
     private static final Pattern WAIT =
             Pattern.compile("(?i)(?:^|,)\\s*wait\\s*=\\s*(\\d{1,9})\\s*(?:$|[,;])");
 
     private final Executor threads;
-    private final QueryTenants tenants;
+    private final ApiContext api;
     private final UrlDenyList denied;
 
     /** Answers a request of some tenants; may block. */
@@ -44,10 +39,10 @@ final class ApiHandler {
         HttpResponse serve(ApiCall call) throws Exception;
     }
 
-    ApiHandler(Executor threads, QueryTenants tenants, UrlDenyList denied) {
+    ApiHandler(Executor threads, ApiContext api) {
         this.threads = threads;
-        this.tenants = tenants;
-        this.denied = denied;
+        this.api = api;
+        this.denied = new UrlDenyList(api.config().urlDenyList());
     }
 
     HttpService service(Endpoint endpoint) {
@@ -82,14 +77,11 @@ final class ApiHandler {
 
     private HttpResponse answer(Endpoint endpoint, ServiceRequestContext ctx, HttpRequest request) {
         try {
-            List<TenantId> of = tenants.resolve(ctx);
+            List<TenantId> of = api.tenants(ctx);
             denied.check(request.path());
             return endpoint.serve(new ApiCall(ctx, request, of));
         } catch (Exception | Error e) {
-            Failure failure = Failure.of(e);
-            if (failure.isInternal()) {
-                log.error("{} failed", request.path(), e);
-            }
+            Failure failure = Failure.logged(request.path(), e);
             return ProblemDetails.areWanted(request.headers())
                     ? ProblemDetails.response(failure, e)
                     : PlainText.of(failure.status(), failure.message());

@@ -74,7 +74,7 @@ final class CauseApi {
                             type != null && type.isProtobuf()
                                     ? Arrays.copyOf(body.bytes(), body.length())
                                     : OtlpJson.toProtobuf(body.bytes(), 0, body.length()));
-            return call.format().response(details.toProto());
+            return call.format().response(details.toProto(), List.of());
         } catch (OtlpException e) {
             throw ApiException.badRequest("expected a trace in OTLP: " + e.getMessage());
         } catch (RequestException e) {

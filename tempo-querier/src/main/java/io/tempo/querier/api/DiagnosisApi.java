@@ -1,10 +1,6 @@
 package io.tempo.querier.api;
 
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.QueryParams;
-import com.linecorp.armeria.common.QueryParamsBuilder;
 
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.diagnosis.ChangeReport;
@@ -12,19 +8,18 @@ import io.tempo.querier.diagnosis.Changes;
 import io.tempo.querier.diagnosis.ErrorGroups;
 import io.tempo.querier.diagnosis.ErrorImpact;
 import io.tempo.querier.diagnosis.ErrorReport;
+import io.tempo.querier.diagnosis.RequestReport;
 import io.tempo.querier.diagnosis.Requests;
 import io.tempo.querier.diagnosis.SamplingReport;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.TraceSource;
 import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.QueryContext;
+import io.tempo.querier.frontend.QueryContext.Operation;
 import io.tempo.querier.incident.IncidentReport;
 import io.tempo.querier.incident.Incidents;
 
-import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -43,42 +38,17 @@ final class DiagnosisApi {
         this.api = api;
     }
 
-    HttpResponse errors(ApiCall call) throws Exception {
-        return response(errors(call.parameters(), call.caller()));
+    SamplingReport sampling(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        Selection selection = selection(parameters, caller);
+        return answer(api, caller, selection, source -> SamplingReport.of(source, selection));
     }
 
-    HttpResponse impact(ApiCall call) throws Exception {
-        Parameters parameters = call.parameters();
-        return response(impact(call.ctx().pathParam("group"), parameters, call.caller()));
-    }
-
-    HttpResponse changes(ApiCall call) throws Exception {
-        return response(changes(call.parameters(), call.caller()));
-    }
-
-    HttpResponse sampling(ApiCall call) throws Exception {
-        Selection selection = selection(call.parameters(), call.caller());
-        return response(
-                answer(
-                        api,
-                        call.caller(),
-                        selection,
-                        source -> SamplingReport.of(source, selection)));
-    }
-
-    HttpResponse requests(ApiCall call) throws Exception {
-        Selection selection = selection(call.parameters(), call.caller());
-        long step = stepSeconds(call.parameters(), selection);
-        return response(
-                answer(
-                        api,
-                        call.caller(),
-                        selection,
-                        source -> Requests.count(source, selection, step)));
-    }
-
-    HttpResponse incidents(ApiCall call) throws Exception {
-        return response(incidents(call.parameters(), call.caller()));
+    RequestReport requests(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        Selection selection = selection(parameters, caller);
+        long step = stepSeconds(parameters, selection);
+        return answer(api, caller, selection, source -> Requests.count(source, selection, step));
     }
 
     IncidentReport incidents(Parameters parameters, Caller caller)
@@ -147,35 +117,15 @@ final class DiagnosisApi {
     /** Makes an answer within the time limit of a search. */
     static <T> T answer(ApiContext api, Caller caller, Selection selection, Page<T> page)
             throws InterruptedException {
-        Duration timeout = api.config().search().timeout();
-        QueryContext context =
-                new QueryContext(
-                        caller,
-                        QueryContext.Operation.SEARCH,
-                        selection.query(),
-                        timeout.isZero() ? api.config().apiTimeout() : timeout,
-                        Explanation.NONE);
+        QueryContext context = api.query(caller, Operation.SEARCH, selection.query());
         Instant now = api.clock().instant();
         return api.frontend().page(context, queries -> page.answer(new TraceSource(queries, now)));
     }
 
-    static HttpResponse response(Record answer) {
-        return ResponseFormat.JSON.response(
-                HttpData.ofUtf8(JsonTrees.of(answer).toString()), List.of());
-    }
-
     /** Query and time range are read and limited as those of a search. */
     private Selection selection(Parameters parameters, Caller caller) throws ApiException {
-        QueryParamsBuilder search = QueryParams.builder();
-        for (String name : List.of("q", "start", "end", "since")) {
-            parameters.text(name).ifPresent(value -> search.add(name, value));
-        }
         SearchParameters parsed =
-                SearchParameters.parse(
-                        new Parameters(search.build()),
-                        api.config(),
-                        api.limits(caller).maxSearchDuration(),
-                        api.clock().instant());
+                api.search(parameters.timeRange().with("q", parameters.params().get("q")), caller);
         return Selection.of(
                 parsed.query().orElse(""),
                 parsed.window().startSeconds(),
@@ -189,11 +139,12 @@ final class DiagnosisApi {
         String query =
                 ownQuery.isEmpty()
                         ? current.query()
-                        : part("baselineQ", QueryParams.of("q", ownQuery.get()), caller).query();
+                        : part("baselineQ", Parameters.NONE.with("q", ownQuery.get()), caller)
+                                .query();
         String ownStart = parameters.text("baselineStart").orElse("");
         String ownEnd = parameters.text("baselineEnd").orElse("");
         if (!ownStart.isEmpty() || !ownEnd.isEmpty()) {
-            QueryParams times = QueryParams.of("start", ownStart, "end", ownEnd);
+            Parameters times = Parameters.NONE.with("start", ownStart).with("end", ownEnd);
             Selection range = part("baselineStart or baselineEnd", times, caller);
             return new Selection(query, range.startSeconds(), range.endSeconds());
         }
@@ -205,10 +156,9 @@ final class DiagnosisApi {
     }
 
     /** Reads parameters of the baseline, whose errors must not look like those of {@code q}. */
-    private Selection part(String names, QueryParams parameters, Caller caller)
-            throws ApiException {
+    private Selection part(String names, Parameters parameters, Caller caller) throws ApiException {
         try {
-            return selection(new Parameters(parameters), caller);
+            return selection(parameters, caller);
         } catch (ApiException | TraceQlException e) {
             throw ApiException.badRequest("invalid " + names + ": " + e.getMessage());
         }

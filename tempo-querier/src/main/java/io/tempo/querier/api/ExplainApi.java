@@ -4,7 +4,6 @@ import com.linecorp.armeria.common.HttpResponse;
 
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.traceql.TraceQl;
-import io.tempo.querier.frontend.Caller;
 
 import java.util.Optional;
 
@@ -26,18 +25,13 @@ final class ExplainApi {
     }
 
     HttpResponse explain(ApiCall call) throws Exception {
-        return explained(call.parameters(), call.caller()).report(call.format());
-    }
-
-    private Explained<?> explained(Parameters parameters, Caller caller)
-            throws ApiException, InterruptedException {
+        Parameters parameters = call.parameters();
         boolean instant = parameters.bool("instant", false);
-        if (!isMetrics(parameters)) {
-            return search.explained(parameters, caller);
-        }
-        return instant
-                ? metrics.explainedInstant(parameters, caller)
-                : metrics.explainedRange(parameters, caller);
+        Explained explained =
+                isMetrics(parameters)
+                        ? metrics.explained(parameters, instant, call.caller())
+                        : search.explained(parameters, call.caller());
+        return explained.report(call.format());
     }
 
     private boolean isMetrics(Parameters parameters) throws ApiException {

@@ -2,16 +2,14 @@ package io.tempo.querier.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.Message;
-import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
 
 /**
  * An answer, and how it came about.
  *
- * @param <M> the message
- * @param report see {@link ReportJson}
+ * @param report see {@link QueryReport}
  */
-record Explained<M extends Message>(Reply<M> reply, ObjectNode report) {
+record Explained(Reply<? extends Message> reply, ObjectNode report) {
 
     /** The parameter that asks for a report with the answer. */
     static final String PARAMETER = "explain";
@@ -26,6 +24,6 @@ record Explained<M extends Message>(Reply<M> reply, ObjectNode report) {
         if (format != ResponseFormat.JSON) {
             throw ApiException.badRequest("this endpoint answers in JSON only");
         }
-        return format.response(HttpData.ofUtf8(report.toString()), reply.unreadable());
+        return ResponseFormat.json(report, reply.unreadable());
     }
 }

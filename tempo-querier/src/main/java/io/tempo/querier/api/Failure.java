@@ -12,6 +12,9 @@ import io.tempo.querier.frontend.LostJobException;
 import io.tempo.querier.frontend.QueryTimeoutException;
 import io.tempo.querier.frontend.QueueFullException;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.concurrent.CancellationException;
 
 /**
@@ -23,7 +26,17 @@ import java.util.concurrent.CancellationException;
  */
 record Failure(HttpStatus status, Status.Code code, String message) {
 
+    private static final Logger log = LoggerFactory.getLogger(Failure.class);
     private static final HttpStatus CLIENT_CLOSED = HttpStatus.valueOf(499);
+
+    /** As {@link #of}; logs what is this program's fault. */
+    static Failure logged(String what, Throwable cause) {
+        Failure failure = of(cause);
+        if (failure.isInternal()) {
+            log.error("{} failed", what, cause);
+        }
+        return failure;
+    }
 
     static Failure of(Throwable cause) {
         return switch (cause) {
@@ -41,8 +54,8 @@ record Failure(HttpStatus status, Status.Code code, String message) {
                             HttpStatus.SERVICE_UNAVAILABLE,
                             Status.Code.DEADLINE_EXCEEDED,
                             e.getMessage());
-            case CancellationException e -> cancelled();
-            case InterruptedException e -> cancelled();
+            case CancellationException _, InterruptedException _ ->
+                    new Failure(CLIENT_CLOSED, Status.Code.CANCELLED, "context canceled");
             case LostJobException e ->
                     new Failure(
                             HttpStatus.INTERNAL_SERVER_ERROR,
@@ -67,10 +80,6 @@ record Failure(HttpStatus status, Status.Code code, String message) {
 
     private static Failure tooMany(String message) {
         return new Failure(HttpStatus.TOO_MANY_REQUESTS, Status.Code.RESOURCE_EXHAUSTED, message);
-    }
-
-    private static Failure cancelled() {
-        return new Failure(CLIENT_CLOSED, Status.Code.CANCELLED, "context canceled");
     }
 
     private static Status.Code code(HttpStatus status) {

@@ -1,8 +1,5 @@
 package io.tempo.querier.api;
 
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.QueryParams;
-
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.frontend.Caller;
@@ -23,10 +20,6 @@ final class MapApi {
         this.api = api;
     }
 
-    HttpResponse map(ApiCall call) throws Exception {
-        return DiagnosisApi.response(build(call.parameters(), call.caller()));
-    }
-
     Tool<Caller> tool() {
         return new Tool<>(
                 "get-service-map",
@@ -39,8 +32,7 @@ final class MapApi {
 
     private Tool.Content answer(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        QueryParams parameters = McpDiagnosis.selection(arguments, api.clock()).build();
-        ServiceMap map = build(new Parameters(parameters), caller);
+        ServiceMap map = map(McpDiagnosis.selection(arguments, api.clock()), caller);
         // A list that is too long keeps its first entries.
         List<ServiceMap.Node> failingFirst =
                 map.nodes().stream()
@@ -54,8 +46,7 @@ final class MapApi {
                         "Narrow the query to the traces of one service.");
     }
 
-    private ServiceMap build(Parameters parameters, Caller caller)
-            throws ApiException, InterruptedException {
+    ServiceMap map(Parameters parameters, Caller caller) throws ApiException, InterruptedException {
         boolean calls = parameters.bool("calls", true);
         boolean links = parameters.bool("links", true);
         Selection traces = selection(parameters, caller);
@@ -79,14 +70,7 @@ final class MapApi {
     /** Read and limited as a metrics query, but in whole seconds, as on the other pages. */
     private Selection selection(Parameters parameters, Caller caller) throws ApiException {
         MetricsParameters parsed =
-                MetricsParameters.parseInstant(
-                        new Parameters(
-                                parameters.params().toBuilder()
-                                        .set("q", parameters.text("q").orElse("{ }"))
-                                        .build()),
-                        api.config(),
-                        api.limits(caller).maxMetricsDuration(),
-                        api.clock().instant());
+                api.metrics(parameters.with("q", parameters.text("q").orElse("{ }")), true, caller);
         return Selection.of(
                 parsed.query(),
                 parsed.axis().startNanos() / SECOND,

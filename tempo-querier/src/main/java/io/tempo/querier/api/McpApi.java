@@ -15,8 +15,10 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.PlainText;
 import io.tempo.querier.api.mcp.McpServer;
+import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.frontend.Caller;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -42,8 +44,8 @@ final class McpApi implements AutoCloseable {
 
     private volatile boolean closed;
 
-    McpApi(McpTools tools) {
-        this.server = new McpServer<>(tools.all(), cause -> Failure.of(cause).message());
+    McpApi(List<Tool<Caller>> tools) {
+        this.server = new McpServer<>(tools, cause -> Failure.of(cause).message());
     }
 
     HttpResponse serve(ApiCall call) throws Exception {

@@ -1,8 +1,6 @@
 package io.tempo.querier.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.QueryParams;
-import com.linecorp.armeria.common.QueryParamsBuilder;
 
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.frontend.Caller;
@@ -90,7 +88,7 @@ final class McpDiagnosis {
 
     private Tool.Content incidents(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        Parameters parameters = new Parameters(selection(arguments, clock).build());
+        Parameters parameters = selection(arguments, clock);
         return McpForm.SHORT
                 .unlessIn(arguments)
                 .content(
@@ -101,13 +99,11 @@ final class McpDiagnosis {
 
     private Tool.Content errors(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        QueryParamsBuilder selection = selection(arguments, clock);
-        long seconds = selection.getLong("end", 0) - selection.getLong("start", 0);
+        Parameters selection = selection(arguments, clock);
+        long seconds =
+                selection.params().getLong("end", 0) - selection.params().getLong("start", 0);
         Parameters parameters =
-                new Parameters(
-                        selection
-                                .addLong("step", Math.max(1, Math.ceilDiv(seconds, McpForm.STEPS)))
-                                .build());
+                selection.with("step", Math.max(1, Math.ceilDiv(seconds, McpForm.STEPS)));
         String group = arguments.get("group_id");
         ObjectNode answer =
                 JsonTrees.of(
@@ -128,20 +124,21 @@ final class McpDiagnosis {
 
     private Tool.Content changes(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        QueryParamsBuilder parameters =
-                selection(arguments, clock)
-                        .add("baselineQ", arguments.getOrDefault("baseline_query", ""));
+        Parameters parameters =
+                selection(arguments, clock).with("baselineQ", arguments.get("baseline_query"));
         if (arguments.containsKey("baseline_start")) {
-            Instant start = Instant.ofEpochSecond(parameters.getLong("start", 0));
+            Instant start = Instant.ofEpochSecond(parameters.params().getLong("start", 0));
             Instant from =
                     McpRange.time(arguments, "baseline_start", clock.instant()).orElseThrow();
             Instant to = McpRange.time(arguments, "baseline_end", clock.instant()).orElse(start);
-            parameters.addLong("baselineStart", from.getEpochSecond());
-            parameters.addLong("baselineEnd", to.getEpochSecond());
+            parameters =
+                    parameters
+                            .with("baselineStart", from.getEpochSecond())
+                            .with("baselineEnd", to.getEpochSecond());
         } else if (arguments.containsKey("baseline_end")) {
             throw ApiException.badRequest("baseline_end needs baseline_start");
         }
-        ObjectNode answer = JsonTrees.of(api.changes(new Parameters(parameters.build()), caller));
+        ObjectNode answer = JsonTrees.of(api.changes(parameters, caller));
         if (!"true".equals(arguments.get("tree"))) {
             answer.remove(List.of("tree", "omittedNodes"));
             answer.path("findings").forEach(finding -> ((ObjectNode) finding).remove("nodes"));
@@ -152,12 +149,9 @@ final class McpDiagnosis {
     }
 
     /** The {@link #QUERY} and the time range of a tool as parameters of the HTTP API. */
-    static QueryParamsBuilder selection(Map<String, String> arguments, Clock clock)
-            throws ApiException {
-        McpRange range = McpRange.of(arguments, clock.instant());
-        return QueryParams.builder()
-                .add("q", arguments.getOrDefault("query", ""))
-                .addLong("start", range.start().getEpochSecond())
-                .addLong("end", range.end().getEpochSecond());
+    static Parameters selection(Map<String, String> arguments, Clock clock) throws ApiException {
+        return McpRange.of(arguments, clock.instant())
+                .inSeconds()
+                .with("q", arguments.get("query"));
     }
 }

@@ -1,13 +1,8 @@
 package io.tempo.querier.api;
 
-import com.google.protobuf.Message;
-import com.linecorp.armeria.common.QueryParams;
-import com.linecorp.armeria.common.QueryParamsBuilder;
-
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.api.text.TypedText;
 import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.frontend.PartialAnswers;
 
 import java.time.Clock;
 import java.time.Duration;
@@ -41,54 +36,35 @@ final class McpMetrics {
                         "Computes one number for each series over the whole time range with a"
                                 + " TraceQL metrics query.",
                         arguments,
-                        (given, caller) ->
-                                content(
-                                        "metrics-instant",
-                                        given,
-                                        api.instant(
-                                                parameters(given, caller),
-                                                caller,
-                                                PartialAnswers.unwanted()))),
+                        (given, caller) -> run("metrics-instant", true, given, caller)),
                 new Tool<>(
                         "traceql-metrics-range",
                         "Computes time series with a TraceQL metrics query.",
                         arguments,
-                        (given, caller) ->
-                                content(
-                                        "metrics-range",
-                                        given,
-                                        api.range(
-                                                parameters(given, caller),
-                                                caller,
-                                                PartialAnswers.unwanted()))));
+                        (given, caller) -> run("metrics-range", false, given, caller)));
     }
 
-    private Parameters parameters(Map<String, String> arguments, Caller caller)
+    private Tool.Content run(
+            String type, boolean instant, Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
         McpRange range = McpRange.of(arguments, clock.instant());
+        McpForm form = McpForm.FULL.unlessIn(arguments);
         String query = arguments.get("query");
-        QueryParamsBuilder parameters =
-                QueryParams.builder()
-                        .add("q", query)
-                        .add("start", range.start().toString())
-                        .add("end", range.end().toString());
         if (TypedText.isQuery(query)) {
-            McpSearch.parse(text.interpret(query, new Parameters(range.inSeconds()), caller));
+            McpSearch.parse(text.interpret(query, range.inSeconds(), caller));
         }
-        if (McpForm.FULL.unlessIn(arguments) == McpForm.SHORT) {
+        Parameters parameters =
+                Parameters.NONE
+                        .with("q", query)
+                        .with("start", range.start())
+                        .with("end", range.end());
+        if (form == McpForm.SHORT) {
             long seconds = Duration.between(range.start(), range.end()).toSeconds();
-            parameters.addLong("step", Math.max(1, Math.ceilDiv(seconds, McpForm.STEPS)));
+            parameters = parameters.with("step", Math.max(1, Math.ceilDiv(seconds, McpForm.STEPS)));
         }
-        return new Parameters(parameters.build());
-    }
-
-    private static Tool.Content content(
-            String type, Map<String, String> arguments, Reply<? extends Message> reply) {
-        return McpForm.FULL
-                .unlessIn(arguments)
-                .content(
-                        type,
-                        JsonTrees.of(reply.message()),
-                        "Narrow the filter, group by fewer attributes, or add | topk(10).");
+        return form.content(
+                type,
+                JsonTrees.of(api.whole(parameters, instant, caller).message()),
+                "Narrow the filter, group by fewer attributes, or add | topk(10).");
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.querier.api;
 
-import com.linecorp.armeria.common.QueryParams;
-
 import io.tempo.core.model.PrometheusDuration;
 import io.tempo.querier.api.mcp.Tool;
 
@@ -42,18 +40,18 @@ record McpRange(Instant start, Instant end) {
     static McpRange of(Map<String, String> arguments, Instant now) throws ApiException {
         Instant end = time(arguments, "end", now).orElse(now);
         Duration length =
-                new Parameters(QueryParams.of("since", arguments.getOrDefault("since", "")))
+                Parameters.NONE
+                        .with("since", arguments.get("since"))
                         .since(Duration.ofSeconds(end.getEpochSecond()))
                         .orElse(DEFAULT_LENGTH);
         return new McpRange(time(arguments, "start", now).orElse(end.minus(length)), end);
     }
 
     /** As the parameters of a search, whose window is of whole seconds and includes its end. */
-    QueryParams inSeconds() {
-        return QueryParams.builder()
-                .addLong("start", start.getEpochSecond())
-                .addLong("end", end.getEpochSecond())
-                .build();
+    Parameters inSeconds() {
+        return Parameters.NONE
+                .with("start", start.getEpochSecond())
+                .with("end", end.getEpochSecond());
     }
 
     /** An argument in RFC 3339, or {@code now}, or such as {@code now-15m}. */
@@ -74,8 +72,7 @@ record McpRange(Instant start, Instant end) {
         } catch (DateTimeException | IllegalArgumentException malformed) {
             // Reported below.
         }
-        throw ApiException.badRequest(
-                "invalid %s: expected now-15m or a time in RFC 3339 such as 2026-01-31T10:00:00Z, got %s"
-                        .formatted(name, Parameters.quoted(text)));
+        throw Parameters.invalid(
+                name, "expected now-15m or a time in RFC 3339 such as 2026-01-31T10:00:00Z", text);
     }
 }

@@ -1,8 +1,6 @@
 package io.tempo.querier.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.QueryParams;
-import com.linecorp.armeria.common.QueryParamsBuilder;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.tempopb.SearchResponse;
@@ -13,25 +11,47 @@ import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.PartialAnswers;
 
+import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** The tool {@code traceql-search}. It takes what the web UI's search field takes. */
 final class McpSearch {
 
     private final SearchApi search;
     private final TextApi text;
+    private final Clock clock;
 
-    McpSearch(SearchApi search, TextApi text) {
+    McpSearch(SearchApi search, TextApi text, Clock clock) {
         this.search = search;
         this.text = text;
+        this.clock = clock;
     }
 
-    Tool.Content run(String typed, McpRange times, McpForm form, Caller caller)
+    Tool<Caller> tool() {
+        return new Tool<>(
+                "traceql-search",
+                "Finds traces with a TraceQL query. Gives the newest that match, each with"
+                        + " some of the spans that matched, and if it failed with its cause."
+                        + " A trace with errors has an outcome: failed, refused, cancelled,"
+                        + " handled, undecided, or background if it is no request.",
+                McpRange.arguments(
+                        Tool.Argument.required(
+                                "query",
+                                "TraceQL, such as { status = error }; or plain words, an"
+                                        + " order's number or a log line with a trace id"),
+                        McpForm.FULL.argument()),
+                this::run);
+    }
+
+    private Tool.Content run(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        QueryParams range = times.inSeconds();
-        TextApi.Interpretation meant = text.interpret(typed, new Parameters(range), caller);
+        String typed = arguments.get("query");
+        McpForm form = McpForm.FULL.unlessIn(arguments);
+        Parameters range = McpRange.of(arguments, clock.instant()).inSeconds();
+        TextApi.Interpretation meant = text.interpret(typed, range, caller);
         // A metrics query would find the spans that it computes from, which nobody means.
         if (parse(meant).isMetrics()) {
             throw ApiException.badRequest(
@@ -42,20 +62,16 @@ final class McpSearch {
             Instant start = Instant.ofEpochSecond(meant.traceStartSeconds().getAsLong());
             range = new McpRange(start, start.plusSeconds(1)).inSeconds();
         }
-        QueryParamsBuilder parameters =
-                range.toBuilder().add("q", DetailsHint.addedTo(meant.query()));
-        if (form == McpForm.SHORT) {
-            parameters.addInt("spss", 1);
-        }
-        Reply<SearchResponse> reply =
-                search.search(
-                        new Parameters(parameters.build()), caller, PartialAnswers.unwanted());
+        Parameters parameters =
+                range.with("q", DetailsHint.addedTo(meant.query()))
+                        .with("spss", form == McpForm.SHORT ? "1" : "");
+        Reply<SearchResponse> reply = search.search(parameters, caller, PartialAnswers.unwanted());
         List<String> notes = new ArrayList<>(meant.notes());
         if (!meant.query().equals(typed)) {
             notes.addFirst("The query was " + meant.query());
         }
         if (reply.message().getTracesCount() == 0) {
-            TextApi.Suggestions advice = text.suggest(meant.query(), new Parameters(range), caller);
+            TextApi.Suggestions advice = text.suggest(meant.query(), range, caller);
             notes.addAll(advice.notes());
             advice.alternatives().forEach(alternative -> notes.add(alternative.text()));
         }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Ascii;
 import com.google.common.collect.Iterables;
-import com.linecorp.armeria.common.QueryParams;
 
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.otlp.KeyValues;
@@ -54,7 +53,7 @@ final class McpStackTraces {
             throws ApiException, InterruptedException {
         String spanId = example.path("spanID").asText();
         return traces
-                .v2(example.path("traceID").asText(), new Parameters(QueryParams.of()), caller)
+                .v2(example.path("traceID").asText(), Parameters.NONE, caller)
                 .getTrace()
                 .getResourceSpansList()
                 .stream()

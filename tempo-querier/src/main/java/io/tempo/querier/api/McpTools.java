@@ -1,15 +1,12 @@
 package io.tempo.querier.api;
 
-import com.google.protobuf.Message;
-import com.linecorp.armeria.common.QueryParams;
-
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
-import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.api.diff.TraceComparison;
 import io.tempo.querier.api.mcp.Documents;
 import io.tempo.querier.api.mcp.Tool;
+import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.PartialAnswers;
 
 import java.time.Clock;
 import java.util.ArrayList;
@@ -20,42 +17,27 @@ import java.util.Map;
 /** The query API as tools of a language model. */
 final class McpTools {
 
-    private static final String QUERY = "query";
-    
-
-    private final McpSearch search;
-    private final McpMetrics metrics;
-    private final TraceApi traces;
     private final TraceDiffApi differences;
     private final TagApi tags;
-    private final DiagnosisApi diagnosis;
-    private final MapApi map;
     private final Clock clock;
 
-    McpTools(
-            McpSearch search,
-            McpMetrics metrics,
-            TraceApi traces,
-            TraceDiffApi differences,
-            TagApi tags,
-            DiagnosisApi diagnosis,
-            MapApi map,
-            Clock clock) {
-        this.search = search;
-        this.metrics = metrics;
-        this.traces = traces;
+    McpTools(TraceDiffApi differences, TagApi tags, Clock clock) {
         this.differences = differences;
         this.tags = tags;
-        this.diagnosis = diagnosis;
-        this.map = map;
         this.clock = clock;
     }
 
     /** All tools. */
-    List<Tool<Caller>> all() {
+    List<Tool<Caller>> all(
+            SearchApi search,
+            MetricsApi metrics,
+            TextApi text,
+            TraceApi traces,
+            DiagnosisApi diagnosis,
+            MapApi map) {
         List<Tool<Caller>> tools = new ArrayList<>();
-        tools.add(searchTool());
-        tools.addAll(metrics.tools());
+        tools.add(new McpSearch(search, text, clock).tool());
+        tools.addAll(new McpMetrics(metrics, text, clock).tools());
         tools.add(new McpTrace(traces).tool());
         tools.addAll(new McpDiagnosis(diagnosis, new McpStackTraces(traces), clock).tools());
         tools.add(map.tool());
@@ -81,21 +63,6 @@ final class McpTools {
                                 "config-overview", "overview",
                                 "config-reference", "reference")));
         return tools;
-    }
-
-    private Tool<Caller> searchTool() {
-        return new Tool<>(
-                "traceql-search",
-                "Finds traces with a TraceQL query. Gives the newest that match, each with"
-                        + " some of the spans that matched, and if it failed with its cause."
-                        + " A trace with errors has an outcome: failed, refused, cancelled,"
-                        + " handled, undecided, or background if it is no request.",
-                McpRange.arguments(
-                        Tool.Argument.required(
-                                QUERY,
-                                "TraceQL, such as { status = error }; or plain words, an"
-                                        + " order's number or a log line with a trace id"), McpForm.FULL.argument()),
-                this::search);
     }
 
     private Tool<Caller> diffTool() {
@@ -138,21 +105,20 @@ final class McpTools {
                                         "link",
                                         "instrumentation",
                                         "intrinsic"))),
-                (arguments, caller) ->
-                        json(
-                                "attribute-names",
-                                tags.namesV2(
-                                        parameters(arguments, "scope", "scope"),
-                                        caller,
-                                        PartialAnswers.unwanted()),
-                                "Ask for one scope."));
+                this::attributeNames);
+    }
+
+    private Tool.Content attributeNames(Map<String, String> arguments, Caller caller)
+            throws ApiException, InterruptedException {
+        Parameters parameters = Parameters.NONE.with("scope", arguments.get("scope"));
+        var names = tags.namesV2(parameters, caller, PartialAnswers.unwanted()).message();
+        return Tool.Content.json("attribute-names", JsonTrees.of(names), "Ask for one scope.");
     }
 
     private Tool<Caller> attributeValuesTool() {
         return new Tool<>(
                 "get-attribute-values",
-                "Lists the values of an attribute, by type. Use it before you write a"
-                        + " query.",
+                "Lists the values of an attribute, by type. Use it before you write a query.",
                 List.of(
                         Tool.Argument.required(
                                 "name",
@@ -162,29 +128,18 @@ final class McpTools {
                         Tool.Argument.optional(
                                 "filter-query",
                                 "only values of spans that this TraceQL filter keeps")),
-                (arguments, caller) ->
-                        Tool.Content.json(
-                                "attribute-values",
-                                LlmFormat.tagValues(
-                                                tags.valuesV2(inAnyScope(arguments.get("name")),
-                                                                parameters(
-                                                                        arguments,
-                                                                        "filter-query",
-                                                                        "q"),
-                                                                caller,
-                                                                PartialAnswers.unwanted())
-                                                        .message()),
-                                "Narrow the values with filter-query."));
+                this::attributeValues);
     }
 
-    private static Tool.Content json(String type, Reply<? extends Message> reply, String advice) {
-        return Tool.Content.json(type, JsonTrees.of(reply.message()), advice);
-    }
-
-    private Tool.Content search(Map<String, String> arguments, Caller caller)
+    private Tool.Content attributeValues(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        McpRange range = McpRange.of(arguments, clock.instant());
-        return search.run(arguments.get(QUERY), range, McpForm.FULL.unlessIn(arguments), caller);
+        String name = inAnyScope(arguments.get("name"));
+        Parameters parameters = Parameters.NONE.with("q", arguments.get("filter-query"));
+        var values = tags.valuesV2(name, parameters, caller, PartialAnswers.unwanted()).message();
+        return Tool.Content.json(
+                "attribute-values",
+                LlmFormat.tagValues(values),
+                "Narrow the values with filter-query.");
     }
 
     
@@ -231,13 +186,6 @@ final class McpTools {
         return McpRange.time(arguments, name, clock.instant())
                 .map(time -> Long.toString(time.getEpochSecond()))
                 .orElse("");
-    }
-
-    /** One argument under the API's name for it. */
-    private static Parameters parameters(
-            Map<String, String> arguments, String argument, String name) {
-        String value = arguments.get(argument);
-        return new Parameters(value == null ? QueryParams.of() : QueryParams.of(name, value));
     }
 
     private static Tool<Caller> documents(

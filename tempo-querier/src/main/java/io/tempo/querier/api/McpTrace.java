@@ -1,7 +1,6 @@
 package io.tempo.querier.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.QueryParams;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.cause.TraceDetails;
@@ -48,10 +47,9 @@ final class McpTrace {
     private Tool.Content trace(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException, OtlpException {
         Optional<TraceFilter> filter =
-                TraceFilter.parse(
-                        new Parameters(QueryParams.of("q", arguments.getOrDefault("query", ""))));
+                TraceFilter.parse(Parameters.NONE.with("q", arguments.get("query")));
         String id = arguments.get("trace_id");
-        TraceByIDResponse response = traces.v2(id, new Parameters(QueryParams.of()), caller);
+        TraceByIDResponse response = traces.v2(id, Parameters.NONE, caller);
         if (response.getTrace().getResourceSpansCount() == 0) {
             throw ApiException.badRequest(
                     "there is no trace "

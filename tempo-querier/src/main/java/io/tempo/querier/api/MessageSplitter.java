@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Cuts messages that are too large for one gRPC message: the elements of their list are spread over
@@ -14,22 +15,25 @@ import java.util.List;
  */
 record MessageSplitter(int maxBytes) {
 
-    /**
-     * Cuts a message; a single element that is too large stays whole.
-     *
-     * @param list name of its list
-     * @param lastOnly names of fields that belong to the end of an answer
-     */
-    <M extends Message> List<M> split(M message, String list, String... lastOnly) {
+    /** Fields that belong to the end of an answer. */
+    private static final Set<String> LAST_ONLY = Set.of("status", "message");
+
+    /** The list of a streamed answer, which is the first field of each. */
+    static FieldDescriptor list(Message answer) {
+        return answer.getDescriptorForType().findFieldByNumber(1);
+    }
+
+    /** Cuts a message; a single element that is too large stays whole. */
+    <M extends Message> List<M> split(M message) {
         if (maxBytes == 0 || message.getSerializedSize() <= maxBytes) {
             return List.of(message);
         }
-        FieldDescriptor elements = message.getDescriptorForType().findFieldByName(list);
+        FieldDescriptor elements = list(message);
         Message last = message.toBuilder().clearField(elements).build();
         Message.Builder builder = last.toBuilder();
-        for (String name : lastOnly) {
-            builder.clearField(message.getDescriptorForType().findFieldByName(name));
-        }
+        last.getAllFields().keySet().stream()
+                .filter(field -> LAST_ONLY.contains(field.getName()))
+                .forEach(builder::clearField);
         Message rest = builder.build();
         int overhead = last.getSerializedSize();
         List<M> parts = new ArrayList<>();
@@ -46,11 +50,7 @@ record MessageSplitter(int maxBytes) {
             part.addRepeatedField(elements, element);
             bytes += size;
         }
-        Message.Builder end = last.toBuilder();
-        for (int i = 0; i < part.getRepeatedFieldCount(elements); i++) {
-            end.addRepeatedField(elements, part.getRepeatedField(elements, i));
-        }
-        parts.add(typed(end.build()));
+        parts.add(typed(last.toBuilder().setField(elements, part.getField(elements)).build()));
         return parts;
     }
 
@@ -64,7 +64,7 @@ record MessageSplitter(int maxBytes) {
     }
 
     @SuppressWarnings("unchecked") // a copy of a message has its type
-    private static <M extends Message> M typed(Message message) {
+    static <M extends Message> M typed(Message message) {
         return (M) message;
     }
 }

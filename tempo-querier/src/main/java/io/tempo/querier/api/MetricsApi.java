@@ -1,6 +1,5 @@
 package io.tempo.querier.api;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.HttpResponse;
 
@@ -15,6 +14,7 @@ import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryContext;
+import io.tempo.querier.frontend.QueryContext.Operation;
 import io.tempo.querier.job.SeriesTask;
 
 import java.util.ArrayList;
@@ -31,26 +31,41 @@ final class MetricsApi {
     }
 
     /** Always answers in JSON, whatever is accepted, as clients expect. */
-    HttpResponse range(ApiCall call) throws Exception {
+    HttpResponse serve(ApiCall call, boolean instant) throws Exception {
         Parameters parameters = call.parameters();
         Caller caller = call.caller();
-        return parameters.bool(Explained.PARAMETER, false)
-                ? explainedRange(parameters, caller).response(ResponseFormat.JSON)
-                : json(call, range(parameters, caller, PartialAnswers.unwanted()));
-    }
-
-    /** Always answers in JSON, whatever is accepted, as clients expect. */
-    HttpResponse instant(ApiCall call) throws Exception {
-        Parameters parameters = call.parameters();
-        Caller caller = call.caller();
-        return parameters.bool(Explained.PARAMETER, false)
-                ? explainedInstant(parameters, caller).response(ResponseFormat.JSON)
-                : json(call, instant(parameters, caller, PartialAnswers.unwanted()));
-    }
-
-    private static HttpResponse json(ApiCall call, Reply<? extends Message> reply)
-            throws ApiException {
+        if (parameters.bool(Explained.PARAMETER, false)) {
+            return explained(parameters, instant, caller).response(ResponseFormat.JSON);
+        }
+        Reply<? extends Message> reply = whole(parameters, instant, caller);
         return ResponseFormat.JSON.response(call.withRequestedMetrics(reply, ResponseFormat.JSON));
+    }
+
+    /** Answers, and reports what was looked at. */
+    Explained explained(Parameters parameters, boolean instant, Caller caller)
+            throws ApiException, InterruptedException {
+        MetricsParameters question = api.metrics(parameters, instant, caller);
+        QueryReport report =
+                new QueryReport(question.axis().startNanos(), question.axis().endNanos());
+        Reply<? extends Message> reply = whole(question, caller, report);
+        return new Explained(
+                reply,
+                report.toJson(
+                        QueryOutline.of(TraceQl.parse(question.query())), settings(question)));
+    }
+
+    /** The answer of a range query or an instant query, without partial ones. */
+    Reply<? extends Message> whole(Parameters parameters, boolean instant, Caller caller)
+            throws ApiException, InterruptedException {
+        return whole(api.metrics(parameters, instant, caller), caller, Explanation.NONE);
+    }
+
+    private Reply<? extends Message> whole(
+            MetricsParameters question, Caller caller, Explanation explanation)
+            throws InterruptedException {
+        return question.instant()
+                ? instant(question, caller, PartialAnswers.unwanted(), explanation)
+                : range(question, caller, PartialAnswers.unwanted(), explanation);
     }
 
     /**
@@ -60,25 +75,7 @@ final class MetricsApi {
     Reply<QueryRangeResponse> range(
             Parameters parameters, Caller caller, PartialAnswers<QueryRangeResponse> partial)
             throws ApiException, InterruptedException {
-        return range(parseRange(parameters, caller), caller, partial, Explanation.NONE);
-    }
-
-    /** Answers with a value for each interval, and reports what was looked at. */
-    Explained<QueryRangeResponse> explainedRange(Parameters parameters, Caller caller)
-            throws ApiException, InterruptedException {
-        MetricsParameters question = parseRange(parameters, caller);
-        QueryReport report = report(question);
-        Reply<QueryRangeResponse> reply =
-                range(question, caller, PartialAnswers.unwanted(), report);
-        return new Explained<>(reply, json(question, report));
-    }
-
-    private MetricsParameters parseRange(Parameters parameters, Caller caller) throws ApiException {
-        return MetricsParameters.parseRange(
-                parameters,
-                api.config(),
-                api.limits(caller).maxMetricsDuration(),
-                api.clock().instant());
+        return range(api.metrics(parameters, false, caller), caller, partial, Explanation.NONE);
     }
 
     private Reply<QueryRangeResponse> range(
@@ -88,12 +85,7 @@ final class MetricsApi {
             Explanation explanation)
             throws InterruptedException {
         Growth growth = new Growth(question.axis().intervals());
-        MetricsAnswer answer =
-                ask(
-                        question,
-                        caller,
-                        soFar -> partial.changed(() -> growth.message(soFar.get())),
-                        explanation);
+        MetricsAnswer answer = ask(question, caller, partial.from(growth::message), explanation);
         return new Reply<>(
                 message(answer, 0, answer.axis().intervals(), question.exact()),
                 answer.work().unreadable());
@@ -103,26 +95,7 @@ final class MetricsApi {
     Reply<QueryInstantResponse> instant(
             Parameters parameters, Caller caller, PartialAnswers<QueryInstantResponse> partial)
             throws ApiException, InterruptedException {
-        return instant(parseInstant(parameters, caller), caller, partial, Explanation.NONE);
-    }
-
-    /** Answers with one value for the whole time, and reports what was looked at. */
-    Explained<QueryInstantResponse> explainedInstant(Parameters parameters, Caller caller)
-            throws ApiException, InterruptedException {
-        MetricsParameters question = parseInstant(parameters, caller);
-        QueryReport report = report(question);
-        Reply<QueryInstantResponse> reply =
-                instant(question, caller, PartialAnswers.unwanted(), report);
-        return new Explained<>(reply, json(question, report));
-    }
-
-    private MetricsParameters parseInstant(Parameters parameters, Caller caller)
-            throws ApiException {
-        return MetricsParameters.parseInstant(
-                parameters,
-                api.config(),
-                api.limits(caller).maxMetricsDuration(),
-                api.clock().instant());
+        return instant(api.metrics(parameters, true, caller), caller, partial, Explanation.NONE);
     }
 
     private Reply<QueryInstantResponse> instant(
@@ -132,20 +105,8 @@ final class MetricsApi {
             Explanation explanation)
             throws InterruptedException {
         MetricsAnswer answer =
-                ask(
-                        question,
-                        caller,
-                        soFar ->
-                                partial.changed(
-                                        () ->
-                                                QueryInstantResponse.newBuilder()
-                                                        .setMetrics(
-                                                                SearchApi.metrics(
-                                                                        soFar.get().work()))
-                                                        .build()),
-                        explanation);
-        QueryInstantResponse.Builder response =
-                QueryInstantResponse.newBuilder().setMetrics(SearchApi.metrics(answer.work()));
+                ask(question, caller, partial.from(MetricsApi::withoutSeries), explanation);
+        QueryInstantResponse.Builder response = withoutSeries(answer).toBuilder();
         for (Series series : answer.series()) {
             response.addSeries(series.toInstantSeries());
         }
@@ -154,11 +115,13 @@ final class MetricsApi {
         return new Reply<>(response.build(), answer.work().unreadable());
     }
 
-    private static QueryReport report(MetricsParameters question) {
-        return new QueryReport(question.axis().startNanos(), question.axis().endNanos());
+    private static QueryInstantResponse withoutSeries(MetricsAnswer answer) {
+        return QueryInstantResponse.newBuilder()
+                .setMetrics(SearchApi.metrics(answer.work()))
+                .build();
     }
 
-    private static ObjectNode json(MetricsParameters question, QueryReport report) {
+    private static List<String> settings(MetricsParameters question) {
         List<String> settings = new ArrayList<>();
         settings.add(
                 question.instant()
@@ -172,7 +135,7 @@ final class MetricsApi {
         if (question.maxSeries() > 0) {
             settings.add("at most " + question.maxSeries() + " series");
         }
-        return ReportJson.of(QueryOutline.of(TraceQl.parse(question.query())), settings, report);
+        return settings;
     }
 
     private MetricsAnswer ask(
@@ -181,13 +144,7 @@ final class MetricsApi {
             PartialAnswers<MetricsAnswer> partial,
             Explanation explanation)
             throws InterruptedException {
-        QueryContext query =
-                new QueryContext(
-                        caller,
-                        QueryContext.Operation.METRICS,
-                        question.query(),
-                        api.config().apiTimeout(),
-                        explanation);
+        QueryContext query = api.query(caller, Operation.METRICS, question.query(), explanation);
         SeriesTask task =
                 new SeriesTask(question.query(), question.request(api.frontend().maxAnswerBytes()));
         return api.frontend().metrics(query, task, question.maxSeries(), partial);

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * What {@code /api/metrics/query_range} and {@code /api/metrics/query} are asked.
@@ -39,108 +40,66 @@ record MetricsParameters(
     /** Longest text of a number or a time that is looked at. */
     private static final int MAX_TEXT = 64;
 
+    private static final Pattern DECIMAL = Pattern.compile("\\d+\\.?\\d*|\\.\\d+");
+
     private static final Duration DEFAULT_SINCE = Duration.ofHours(1);
 
     /** Digits up to which a time is in seconds, not nanoseconds. */
     private static final int SECONDS_DIGITS = 10;
 
     /**
-     * Reads and checks the parameters of a range query.
+     * Reads and checks the parameters of a range query or an instant query.
      *
      * @param maxDuration the longest time range of the tenant; zero for that of the configuration
      */
-    static MetricsParameters parseRange(
-            Parameters parameters, QueryFrontendConfig config, Duration maxDuration, Instant now)
-            throws ApiException {
-        return parse(parameters, false, step(parameters), config, maxDuration, now);
-    }
-
-    /**
-     * Reads and checks the parameters of an instant query.
-     *
-     * @param maxDuration the longest time range of the tenant; zero for that of the configuration
-     */
-    static MetricsParameters parseInstant(
-            Parameters parameters, QueryFrontendConfig config, Duration maxDuration, Instant now)
-            throws ApiException {
-        return parse(parameters, true, 0, config, maxDuration, now);
-    }
-
-    private static MetricsParameters parse(
+    static MetricsParameters parse(
             Parameters parameters,
             boolean instant,
-            long stepNanos,
             QueryFrontendConfig config,
             Duration maxDuration,
             Instant now)
             throws ApiException {
-        Optional<String> q = parameters.text("q");
-        Optional<String> query = q.isPresent() ? q : parameters.text("query");
+        QueryFrontendConfig.Metrics metrics = config.metrics();
+        long askedStep = instant ? 0 : step(parameters);
         long nowNanos = nanos(now);
         long end = time(parameters, "end").orElse(nowNanos);
         Optional<Long> given = time(parameters, "start");
         long start =
                 given.isPresent()
                         ? given.get()
-                        : Math.max(
-                                0,
-                                Math.min(end, nowNanos)
-                                        - parameters
-                                                .since(Duration.ofNanos(MAX_TIME))
-                                                .orElse(DEFAULT_SINCE)
-                                                .toNanos());
-        MetricsParameters checked =
-                of(
-                        query.orElse(""),
-                        start,
-                        end,
-                        stepNanos,
-                        instant,
-                        exemplars(parameters),
-                        parameters.number("maxSeries", Integer.MAX_VALUE, 0),
-                        config,
-                        maxDuration,
-                        now);
-        if (instant || !parameters.bool("exact", false)) {
-            return checked;
+                        : Math.max(0, Math.min(end, nowNanos) - since(parameters).toNanos());
+        int maxSeries = (int) parameters.number("maxSeries", Integer.MAX_VALUE, 0);
+        if (metrics.maxResponseSeries() != 0) {
+            maxSeries = atMost(maxSeries, metrics.maxResponseSeries());
         }
-        TimeAxis axis =
-                new MetricsAxis(nowNanos, config.queryEndCutoff().toNanos())
-                        .exact(start, end, stepNanos == 0 ? checked.axis.stepNanos() : stepNanos);
-        return new MetricsParameters(
-                checked.query, axis, false, true, checked.maxExemplars, checked.maxSeries);
-    }
-
-    /**
-     * Checks what was asked, wherever it was asked.
-     *
-     * @param startNanos unix nanoseconds, as asked
-     * @param endNanos unix nanoseconds, as asked
-     * @param stepNanos of a range query; 0 for the default
-     * @param exemplars 0 for the most that are allowed
-     * @param maxSeries 0 for the most that are allowed
-     * @param maxDuration the longest time range of the tenant; zero for that of the configuration
-     */
-    static MetricsParameters of(
-            String query,
-            long startNanos,
-            long endNanos,
-            long stepNanos,
-            boolean instant,
-            long exemplars,
-            long maxSeries,
-            QueryFrontendConfig config,
-            Duration maxDuration,
-            Instant now)
-            throws ApiException {
-        QueryFrontendConfig.Metrics metrics = config.metrics();
+        String query = parameters.text("q").or(() -> parameters.text("query")).orElse("");
         if (query.isEmpty()) {
             throw ApiException.badRequest(
                     "invalid q: expected a TraceQL metrics query such as {} | rate(), got none");
         }
         SearchParameters.checkSize(query, config);
-        checkTime("start", startNanos);
-        checkTime("end", endNanos);
+        checkRange(start, end, maxDuration.isZero() ? metrics.maxDuration() : maxDuration);
+        MetricsAxis axes = new MetricsAxis(nowNanos, config.queryEndCutoff().toNanos());
+        if (instant) {
+            return new MetricsParameters(
+                    query, axes.instant(start, end), true, false, 0, maxSeries);
+        }
+        long step = askedStep == 0 ? TimeAxis.defaultStepNanos(start, end) : askedStep;
+        TimeAxis axis = axes.range(start, end, step, metrics.maxIntervals());
+        boolean exact = parameters.bool("exact", false);
+        if (exact) {
+            axis = axes.exact(start, end, askedStep == 0 ? axis.stepNanos() : askedStep);
+        }
+        int maxExemplars = atMost(exemplars(parameters), metrics.maxExemplars());
+        return new MetricsParameters(query, axis, false, exact, maxExemplars, maxSeries);
+    }
+
+    private static Duration since(Parameters parameters) throws ApiException {
+        return parameters.since(Duration.ofNanos(MAX_TIME)).orElse(DEFAULT_SINCE);
+    }
+
+    private static void checkRange(long startNanos, long endNanos, Duration longest)
+            throws ApiException {
         if (endNanos <= startNanos) {
             throw ApiException.badRequest(
                     "start must be before end: got start="
@@ -149,7 +108,6 @@ record MetricsParameters(
                             + endNanos
                             + " (unix nanoseconds)");
         }
-        Duration longest = maxDuration.isZero() ? metrics.maxDuration() : maxDuration;
         if (!longest.isZero() && endNanos - startNanos > longest.toNanos()) {
             throw ApiException.badRequest(
                     "the range from start to end is "
@@ -158,21 +116,6 @@ record MetricsParameters(
                             + GoDuration.format(longest)
                             + " (metrics.max_duration)");
         }
-        int maxExemplars = instant ? 0 : atMost(exemplars, metrics.maxExemplars());
-        int series =
-                metrics.maxResponseSeries() == 0
-                        ? (int) Math.min(maxSeries, Integer.MAX_VALUE)
-                        : atMost(maxSeries, metrics.maxResponseSeries());
-        if (stepNanos < 0 || stepNanos > MAX_STEP) {
-            throw invalidStep(Long.toString(stepNanos));
-        }
-        long step = stepNanos == 0 ? TimeAxis.defaultStepNanos(startNanos, endNanos) : stepNanos;
-        MetricsAxis axes = new MetricsAxis(nanos(now), config.queryEndCutoff().toNanos());
-        TimeAxis axis =
-                instant
-                        ? axes.instant(startNanos, endNanos)
-                        : axes.range(startNanos, endNanos, step, metrics.maxIntervals());
-        return new MetricsParameters(query, axis, instant, false, maxExemplars, series);
     }
 
     /**
@@ -188,12 +131,6 @@ record MetricsParameters(
         return wanted <= 0 ? limit : (int) Math.min(wanted, limit);
     }
 
-    private static void checkTime(String name, long nanos) throws ApiException {
-        if (nanos < 0 || nanos > MAX_TIME) {
-            throw invalidTime(name, Long.toUnsignedString(nanos));
-        }
-    }
-
     private static Optional<Long> time(Parameters parameters, String name) throws ApiException {
         Optional<String> text = parameters.text(name);
         if (text.isEmpty()) {
@@ -207,7 +144,10 @@ record MetricsParameters(
         } catch (ArithmeticException | NumberFormatException | DateTimeException e) {
             // Said below.
         }
-        throw invalidTime(name, text.get());
+        throw Parameters.invalid(
+                name,
+                "expected unix seconds, unix nanoseconds or a time such as 2026-01-31T10:00:00Z",
+                text.get());
     }
 
     private static long time(String text) {
@@ -219,17 +159,8 @@ record MetricsParameters(
         return text.length() > MAX_TEXT ? -1 : nanos(OffsetDateTime.parse(text).toInstant());
     }
 
-    /** Digits with at most one point among them. */
     private static boolean isDecimal(String text) {
-        int points = 0;
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            points += c == '.' ? 1 : 0;
-            if (c != '.' && (c < '0' || c > '9')) {
-                return false;
-            }
-        }
-        return points <= 1 && text.length() > points && text.length() <= MAX_TEXT;
+        return text.length() <= MAX_TEXT && DECIMAL.matcher(text).matches();
     }
 
     private static long seconds(String text) {
@@ -238,15 +169,6 @@ record MetricsParameters(
 
     private static long nanos(Instant time) {
         return Math.addExact(Math.multiplyExact(time.getEpochSecond(), SECOND), time.getNano());
-    }
-
-    private static ApiException invalidTime(String name, String got) {
-        return ApiException.badRequest(
-                "invalid "
-                        + name
-                        + ": expected unix seconds, unix nanoseconds or a time such as"
-                        + " 2026-01-31T10:00:00Z, got "
-                        + Parameters.quoted(got));
     }
 
     private static long step(Parameters parameters) throws ApiException {
@@ -265,14 +187,11 @@ record MetricsParameters(
         } catch (ArithmeticException | IllegalArgumentException notADuration) {
             // Said below.
         }
-        throw invalidStep(text.get());
-    }
-
-    private static ApiException invalidStep(String got) {
-        return ApiException.badRequest(
-                "invalid step: expected a positive number of seconds or a duration such as 15s or"
-                        + " 1m30s, at most ten years, got "
-                        + Parameters.quoted(got));
+        throw Parameters.invalid(
+                "step",
+                "expected a positive number of seconds or a duration such as 15s or 1m30s, at most"
+                        + " ten years",
+                text.get());
     }
 
     /** What cannot be read means as many as there may be, as clients of the reference expect. */

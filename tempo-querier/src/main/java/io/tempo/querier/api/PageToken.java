@@ -35,9 +35,8 @@ record PageToken(int question, TimeWindow window, SearchPage page) {
         try {
             token = of(PageTokenMessage.parseFrom(BaseEncoding.base64Url().decode(text.strip())));
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
-            throw ApiException.badRequest(
-                    "invalid page: expected \"first\" or the nextPage of an earlier answer, got "
-                            + Parameters.quoted(text));
+            throw Parameters.invalid(
+                    PARAMETER, "expected \"first\" or the nextPage of an earlier answer", text);
         }
         if (token.question != question) {
             throw ApiException.badRequest(

@@ -6,6 +6,7 @@ import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.PrometheusDuration;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -13,6 +14,20 @@ import java.util.Optional;
  * several, the first counts.
  */
 record Parameters(QueryParams params) {
+
+    static final Parameters NONE = new Parameters(QueryParams.of());
+
+    /** These, with one set to the text of a value; null or "" takes it away. */
+    Parameters with(String name, Object value) {
+        return new Parameters(params.toBuilder().set(name, Objects.toString(value, "")).build());
+    }
+
+    /** Only those of the time range. */
+    Parameters timeRange() {
+        return NONE.with("since", params.get("since"))
+                .with("start", params.get("start"))
+                .with("end", params.get("end"));
+    }
 
     Optional<String> text(String name) {
         String value = params.get(name);
@@ -114,7 +129,7 @@ record Parameters(QueryParams params) {
         throw invalid("since", "expected a duration such as 15m, 2h or 1d", text.get());
     }
 
-    private static ApiException invalid(String name, String expected, String got) {
+    static ApiException invalid(String name, String expected, String got) {
         return ApiException.badRequest(
                 "invalid " + name + ": " + expected + ", got " + quoted(got));
     }

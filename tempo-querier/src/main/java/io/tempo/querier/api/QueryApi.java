@@ -1,5 +1,6 @@
 package io.tempo.querier.api;
 
+import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.encoding.StreamEncoderFactory;
 import com.linecorp.armeria.server.HttpService;
@@ -14,6 +15,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.core.server.PlainText;
+import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.QueryFrontend;
 
 import java.time.Clock;
@@ -76,40 +78,26 @@ public final class QueryApi implements AutoCloseable {
             QueryFrontendConfig config,
             Function<TenantId, QueryLimits> limits,
             Clock clock) {
-        QueryTenants tenants = new QueryTenants(config.multiTenantQueriesEnabled());
-        this.handler = new ApiHandler(threads, tenants, new UrlDenyList(config.urlDenyList()));
-        this.traces = new TraceApi(frontend, config, t -> limits.apply(t).maxBytesPerTrace());
         ApiContext api = new ApiContext(frontend, config, limits, clock);
+        this.handler = new ApiHandler(threads, api);
+        this.traces = new TraceApi(api);
         this.search = new SearchApi(api);
         this.tags = new TagApi(api);
         this.metrics = new MetricsApi(api);
         this.explain = new ExplainApi(search, metrics, config);
-        this.text = new TextApi(search, tags, traces, config, clock);
+        this.text = new TextApi(search, tags, traces, api);
         this.differences = new TraceDiffApi(traces);
         this.causes = new CauseApi(traces, frontend.answerBudget(), frontend.maxWholeTraceBytes());
         this.diagnosis = new DiagnosisApi(api);
         this.map = new MapApi(api);
+        McpTools tools = new McpTools(differences, tags, clock);
         this.mcp =
                 config.mcpServer().enabled()
                         ? Optional.of(
                                 new McpApi(
-                                        new McpTools(
-                                                new McpSearch(search, text), new McpMetrics(metrics, text, clock),
-                                                traces,
-                                                differences,
-                                                tags,
-                                                diagnosis,
-                                                map,
-                                                clock)))
+                                        tools.all(search, metrics, text, traces, diagnosis, map)))
                         : Optional.empty();
-        this.streaming =
-                new StreamingApi(
-                        threads,
-                        tenants,
-                        new MessageSplitter(config.maxGrpcStreamingPacketSize()),
-                        search,
-                        tags,
-                        metrics);
+        this.streaming = new StreamingApi(threads, api, search, tags, metrics);
     }
 
     /**
@@ -134,18 +122,18 @@ public final class QueryApi implements AutoCloseable {
                 traces::outline,
                 List.of(new FastGzip()));
         add(server, api + "/search", search::search);
-        add(server, api + "/errors", diagnosis::errors);
-        add(server, api + "/errors/{group}", diagnosis::impact);
-        add(server, api + "/changes", diagnosis::changes);
-        add(server, api + "/sampling", diagnosis::sampling);
-        add(server, api + "/requests", diagnosis::requests);
-        add(server, api + "/incidents", diagnosis::incidents);
-        add(server, api + "/map", map::map);
+        add(server, api + "/errors", page(diagnosis::errors));
+        add(server, api + "/errors/{group}", this::impact);
+        add(server, api + "/changes", page(diagnosis::changes));
+        add(server, api + "/sampling", page(diagnosis::sampling));
+        add(server, api + "/requests", page(diagnosis::requests));
+        add(server, api + "/incidents", page(diagnosis::incidents));
+        add(server, api + "/map", page(map::map));
         add(server, api + "/query/explain", explain::explain);
         add(server, api + "/query/interpret", text::interpret);
         add(server, api + "/query/suggest", text::suggest);
-        add(server, api + "/metrics/query_range", metrics::range);
-        add(server, api + "/metrics/query", metrics::instant);
+        add(server, api + "/metrics/query_range", call -> metrics.serve(call, false));
+        add(server, api + "/metrics/query", call -> metrics.serve(call, true));
         add(server, api + "/search/tags", tags::namesV1);
         add(server, api + "/v2/search/tags", tags::namesV2);
         add(server, "regex:^" + api + "/search/tag/(?<tagName>.+)/values$", tags::valuesV1);
@@ -168,6 +156,23 @@ public final class QueryApi implements AutoCloseable {
             service.addService(prefix + "/" + methods.getServiceDescriptor().getName(), methods);
         }
         server.service(service.build(), Access.READ);
+    }
+
+    /** Makes what a page of the web UI shows. */
+    private interface Report {
+        Record of(Parameters parameters, Caller caller) throws ApiException, InterruptedException;
+    }
+
+    private static ApiHandler.Endpoint page(Report report) {
+        return call ->
+                ResponseFormat.json(
+                        JsonTrees.of(report.of(call.parameters(), call.caller())), List.of());
+    }
+
+    private HttpResponse impact(ApiCall call) throws Exception {
+        String group = call.ctx().pathParam("group");
+        return page((parameters, caller) -> diagnosis.impact(group, parameters, caller))
+                .serve(call);
     }
 
     private void add(ServerBuilder server, String path, ApiHandler.Endpoint endpoint) {

@@ -1,6 +1,10 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.json.Json;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
@@ -19,16 +23,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * What was looked at for one query, what was left out, and why. Its size is bounded: jobs are
  * summed up by the place that they look at, and places beyond {@link #MAX_PLACES} are summed up
- * together. Thread-safe.
+ * together. In its JSON, times are in RFC 3339 and durations in milliseconds. Thread-safe.
  */
 final class QueryReport implements Explanation {
 
     /** Places that are reported one by one, of those looked at and of those left out. */
     static final int MAX_PLACES = 200;
+
+    private static final double NANOS_PER_MILLI = 1e6;
 
     private final long startNanos;
     private final long endNanos;
@@ -38,11 +45,21 @@ final class QueryReport implements Explanation {
     private int leftOutCount;
     private int liveParts;
     private int localBlocks;
+
+    /** Of the span log, which live-stores are asked for. */
     private int partitions;
+
     private int storedBlocks;
     private long storedBytes;
+
+    /** Stored blocks that are not asked because recent data has their spans. */
     private int coveredBlocks;
+
+    /**
+     * Unreadable metas, an outdated list of blocks, and recent data that nobody can be asked for.
+     */
     private List<String> damaged = List.of();
+
     private Optional<IndexUse> indexUse = Optional.empty();
     private QueryWork work;
     private long queuedNanos;
@@ -50,11 +67,13 @@ final class QueryReport implements Explanation {
     private long elapsedNanos;
 
     /** Data that the window leaves out. */
-    record LeftOut(String place, String kind, String reason) {}
+    private record LeftOut(String place, String kind, String reason) {}
 
     /** What the jobs on one place came to. */
-    static final class Place {
+    private static final class Place {
+        /** The block, or the block that live data is going to be. */
         private final String name;
+
         private final String kind;
         private int jobs;
         private int skipped;
@@ -63,68 +82,32 @@ final class QueryReport implements Explanation {
         private JobWork work = JobWork.NONE;
         private List<String> unreadable = List.of();
 
-        private Place(String name, String kind) {
+        Place(String name, String kind) {
             this.name = name;
             this.kind = kind;
         }
 
-        /** The block, or the block that live data is going to be. */
-        String name() {
-            return name;
-        }
-
-        String kind() {
-            return kind;
-        }
-
-        int jobs() {
-            return jobs;
-        }
-
-        /** Jobs that did not have to be done. */
-        int skipped() {
-            return skipped;
-        }
-
-        /** Jobs whose results came from the cache. */
-        int cached() {
-            return cached;
-        }
-
-        /** Why jobs were skipped; "" if none was. */
-        String reason() {
-            return reason;
-        }
-
-        JobWork work() {
-            return work;
-        }
-
-        List<String> unreadable() {
-            return unreadable;
+        void write(ObjectNode node) {
+            node.put("place", name);
+            if (!kind.isEmpty()) {
+                node.put("kind", kind);
+            }
+            node.put("jobs", jobs);
+            if (skipped > 0) {
+                node.put("skipped", skipped).put("reason", reason);
+            }
+            if (cached > 0) {
+                node.put("cached", cached);
+            }
+            writeWork(node, work);
+            node.put("milliseconds", work.nanos() / NANOS_PER_MILLI);
+            if (!unreadable.isEmpty()) {
+                unreadable.forEach(node.putArray("unreadable")::add);
+            }
         }
     }
 
-    /**
-     * How much data there is, by where it lies.
-     *
-     * @param liveParts pieces in memory
-     * @param localBlocks on the local disk
-     * @param partitions of the span log, which live-stores are asked for
-     * @param storedBlocks in object storage
-     * @param storedBytes size of the stored blocks
-     * @param coveredBlocks stored blocks that are not asked because recent data has their spans
-     * @param damaged what is wrong with stored blocks whose meta cannot be read, with a list of
-     *     blocks that is out of date, and with recent data that nobody can be asked for
-     */
-    record Data(
-            int liveParts,
-            int localBlocks,
-            int partitions,
-            int storedBlocks,
-            long storedBytes,
-            int coveredBlocks,
-            List<String> damaged) {}
+    
 
     /**
      * A report on a query with a window.
@@ -135,14 +118,6 @@ final class QueryReport implements Explanation {
     QueryReport(long startNanos, long endNanos) {
         this.startNanos = startNanos;
         this.endNanos = endNanos;
-    }
-
-    long startNanos() {
-        return startNanos;
-    }
-
-    long endNanos() {
-        return endNanos;
     }
 
     @Override
@@ -214,11 +189,6 @@ final class QueryReport implements Explanation {
         indexUse = Optional.of(use);
     }
 
-    /** What indexes did; empty for a query that looks only at recent data. */
-    synchronized Optional<IndexUse> indexUse() {
-        return indexUse;
-    }
-
     @Override
     public synchronized void skipped(PlannedJob job, String reason) {
         Place place = place(job);
@@ -230,11 +200,6 @@ final class QueryReport implements Explanation {
     @Override
     public synchronized void cached(PlannedJob job) {
         place(job).cached++;
-    }
-
-    /** How many jobs the result cache has answered. */
-    synchronized int cachedJobs() {
-        return others.cached + places.values().stream().mapToInt(Place::cached).sum();
     }
 
     @Override
@@ -258,16 +223,9 @@ final class QueryReport implements Explanation {
                     case Scope.Places _, Scope.Shares _ -> "parts of split traces";
                 };
         String key = kind + ' ' + job.place();
-        Place known = places.get(key);
-        if (known != null) {
-            return known;
-        }
-        if (places.size() < MAX_PLACES) {
-            Place added = new Place(job.place(), kind);
-            places.put(key, added);
-            return added;
-        }
-        return others;
+        return places.size() < MAX_PLACES
+                ? places.computeIfAbsent(key, _ -> new Place(job.place(), kind))
+                : places.getOrDefault(key, others);
     }
 
     @Override
@@ -278,59 +236,87 @@ final class QueryReport implements Explanation {
         elapsedNanos = query.elapsedNanos();
     }
 
-    synchronized Data data() {
-        return new Data(
-                liveParts,
-                localBlocks,
-                partitions,
-                storedBlocks,
-                storedBytes,
-                coveredBlocks,
-                damaged);
+    /**
+     * The report, once the query has ended.
+     *
+     * @param outline what the query does
+     * @param settings what applies to it beside its text, in words
+     */
+    synchronized ObjectNode toJson(QueryOutline outline, List<String> settings) {
+        ObjectNode root = Json.MAPPER.createObjectNode().put("query", outline.text());
+        ObjectNode plan = root.putObject("plan");
+        outline.stages().forEach(plan.putArray("stages")::add);
+        outline.conditions().forEach(plan.putArray("conditions")::add);
+        settings.forEach(plan.putArray("settings")::add);
+        root.putObject("window").put("start", time(startNanos)).put("end", time(endNanos));
+        writeSources(root.putObject("sources"));
+        indexUse.ifPresent(use -> writeIndex(root.putObject("index"), use));
+        ObjectNode jobs = root.putObject("jobs");
+        ArrayNode listed = jobs.putArray("places");
+        places.values().forEach(place -> place.write(listed.addObject()));
+        if (others.jobs > 0) {
+            others.write(jobs.putObject("others"));
+        }
+        writeTotals(root.putObject("totals"));
+        return root;
     }
 
-    /** The first places that jobs looked at, in the order in which they were done. */
-    synchronized List<Place> places() {
-        return List.copyOf(places.values());
+    private void writeSources(ObjectNode node) {
+        node.put("liveParts", liveParts);
+        node.put("localBlocks", localBlocks);
+        if (partitions > 0) {
+            node.put("partitions", partitions);
+        }
+        node.put("storedBlocks", storedBlocks);
+        node.put("storedBytes", storedBytes);
+        node.put("storedBlocksThatRecentDataCovers", coveredBlocks);
+        node.put("outsideWindow", leftOutCount);
+        node.set("leftOut", Json.MAPPER.valueToTree(leftOut));
+        node.put("leftOutNotShown", leftOutCount - leftOut.size());
+        if (!damaged.isEmpty()) {
+            damaged.forEach(node.putArray("damaged")::add);
+        }
     }
 
-    /** The jobs on places that are not among {@link #places}, together. */
-    synchronized Place others() {
-        return others;
+    private static void writeIndex(ObjectNode node, IndexUse use) {
+        node.put("dayFiles", use.dayFiles());
+        node.put("blockIndexes", use.blockIndexes());
+        use.answered().forEach(node.putObject("answeredBlocks")::put);
+        node.put("excludedBlocks", use.excluded());
+        node.put("excludedRowGroups", use.excludedRowGroups());
+        use.scanned().forEach(node.putObject("scannedBlocks")::put);
     }
 
-    /** The first pieces of data that the window leaves out. */
-    synchronized List<LeftOut> leftOut() {
-        return List.copyOf(leftOut);
+    private static void writeWork(ObjectNode node, JobWork work) {
+        node.put("rowGroups", work.rowGroups());
+        if (!work.steps().isEmpty()) {
+            new TreeMap<>(work.steps()).forEach(node.putObject("steps")::put);
+        }
+        if (work.flatTables() > 0) {
+            node.put("flatTables", work.flatTables());
+        }
+        node.put("bytes", work.bytes());
+        node.put("traces", work.traces());
+        node.put("spans", work.spans());
     }
 
-    /** How many the window leaves out in all. */
-    synchronized int leftOutCount() {
-        return leftOutCount;
+    private void writeTotals(ObjectNode node) {
+        node.put("jobs", work.jobs());
+        node.put("completedJobs", work.completedJobs());
+        node.put(
+                "cachedJobs",
+                others.cached + places.values().stream().mapToInt(p -> p.cached).sum());
+        writeWork(node, work.work());
+        node.put("peakMemoryBytes", peakMemoryBytes);
+        node.put("queueMilliseconds", queuedNanos / NANOS_PER_MILLI);
+        node.put("querierMilliseconds", work.work().nanos() / NANOS_PER_MILLI);
+        node.put("milliseconds", elapsedNanos / NANOS_PER_MILLI);
+        node.put(
+                "spansPerSecond",
+                Math.round(work.work().spans() * 1e9 / Math.max(1, elapsedNanos)));
     }
 
-    /** What was done in all. */
-    synchronized QueryWork work() {
-        return work;
-    }
-
-    /** How long the query waited for a querier. */
-    synchronized long queuedNanos() {
-        return queuedNanos;
-    }
-
-    synchronized long peakMemoryBytes() {
-        return peakMemoryBytes;
-    }
-
-    synchronized long elapsedNanos() {
-        return elapsedNanos;
-    }
-
-    static String time(long unixNanos) {
-        return Instant.ofEpochSecond(
-                        Math.floorDiv(unixNanos, 1_000_000_000L),
-                        Math.floorMod(unixNanos, 1_000_000_000L))
-                .toString();
+    private static String time(long unixNanos) {
+        return Instant.ofEpochSecond(0, unixNanos).toString();
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
@@ -42,19 +43,17 @@ enum ResponseFormat {
         return response(reply.message(), reply.unreadable());
     }
 
-    HttpResponse response(Message message) {
-        return response(message, List.of());
-    }
-
     /** An answer, and what is wrong with the blocks that it is without. */
     HttpResponse response(Message message, List<String> unreadable) {
         return response(
-                this == PROTOBUF ? HttpData.wrap(message.toByteArray()) : json(message),
+                this == PROTOBUF
+                        ? HttpData.wrap(message.toByteArray())
+                        : HttpData.ofUtf8(ProtoJson.print(message)),
                 unreadable);
     }
 
-    static HttpData json(Message message) {
-        return HttpData.ofUtf8(ProtoJson.print(message));
+    static HttpResponse json(JsonNode body, List<String> unreadable) {
+        return JSON.response(HttpData.ofUtf8(body.toString()), unreadable);
     }
 
     /** An answer in JSON with one more field, whose value is JSON, too. */

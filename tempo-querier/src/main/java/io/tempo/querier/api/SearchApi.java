@@ -12,6 +12,7 @@ import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryContext;
+import io.tempo.querier.frontend.QueryContext.Operation;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.job.SearchTask;
@@ -36,7 +37,7 @@ final class SearchApi {
         if (parameters.bool(Explained.PARAMETER, false)) {
             return explained(parameters, caller).response(format);
         }
-        SearchParameters search = parse(parameters, caller);
+        SearchParameters search = api.search(parameters, caller);
         SearchAnswer answer =
                 search(
                         search,
@@ -54,14 +55,14 @@ final class SearchApi {
     Reply<SearchResponse> search(
             Parameters parameters, Caller caller, PartialAnswers<SearchResponse> partial)
             throws ApiException, InterruptedException {
-        SearchParameters search = parse(parameters, caller);
+        SearchParameters search = api.search(parameters, caller);
         return reply(search(search, task(search), caller, partial, Explanation.NONE), search, caller);
     }
 
     /** Answers, and reports what was looked at. */
-    Explained<SearchResponse> explained(Parameters parameters, Caller caller)
+    Explained explained(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
-        SearchParameters search = parse(parameters, caller);
+        SearchParameters search = api.search(parameters, caller);
         SearchTask task = task(search);
         QueryReport report = new QueryReport(task.startNanos(), task.endNanos());
         Reply<SearchResponse> reply =
@@ -77,7 +78,7 @@ final class SearchApi {
                                     case RANDOM -> "a random sample";
                                 },
                         "at most " + search.spansPerSpanSet() + " spans shown of each span set");
-        return new Explained<>(reply, ReportJson.of(outline(search), settings, report));
+        return new Explained(reply, report.toJson(outline(search), settings));
     }
 
     private static QueryOutline outline(SearchParameters search) {
@@ -87,14 +88,6 @@ final class SearchApi {
                         () ->
                                 QueryOutline.ofTags(
                                         search.tags(), search.minDuration(), search.maxDuration()));
-    }
-
-    private SearchParameters parse(Parameters parameters, Caller caller) throws ApiException {
-        return SearchParameters.parse(
-                parameters,
-                api.config(),
-                api.limits(caller).maxSearchDuration(),
-                api.clock().instant());
     }
 
     private Reply<SearchResponse> reply(
@@ -111,23 +104,13 @@ final class SearchApi {
             Explanation explanation)
             throws InterruptedException {
         QueryLimits limit = api.limits(caller);
-        QueryContext query =
-                new QueryContext(
-                        caller,
-                        QueryContext.Operation.SEARCH,
-                        search.query().orElseGet(() -> search.tags().toString()),
-                        timeout(),
-                        explanation);
+        String text = search.query().orElseGet(() -> search.tags().toString());
+        QueryContext query = api.query(caller, Operation.SEARCH, text, explanation);
         PartialAnswers<SearchAnswer> messages =
                 partial.from(soFar -> message(soFar, search, limit));
         return search.page().isPresent()
                 ? api.frontend().search(query, task, search.page().get().page(), messages)
                 : api.frontend().search(query, task, messages);
-    }
-
-    private Duration timeout() {
-        Duration search = api.config().search().timeout();
-        return search.isZero() ? api.config().apiTimeout() : search;
     }
 
     private SearchTask task(SearchParameters parameters) {

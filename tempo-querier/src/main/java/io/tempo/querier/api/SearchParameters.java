@@ -78,7 +78,6 @@ record SearchParameters(
         }
         Map<String, String> tags = tags(tagText);
         int question = Objects.hash(query.orElse(""), tags, min, max);
-        Duration longest = maxDuration.isZero() ? search.maxDuration() : maxDuration;
         SearchPage page = SearchPage.FIRST;
         TimeWindow window;
         if (pageText.isPresent() && !pageText.get().equals(PageToken.FIRST)) {
@@ -86,18 +85,15 @@ record SearchParameters(
             page = token.page();
             window =
                     TimeWindow.checked(
-                            token.window().startSeconds(), token.window().endSeconds(), longest);
+                            token.window().startSeconds(),
+                            token.window().endSeconds(),
+                            config,
+                            maxDuration);
         } else if (cursor.orElse(0) > 0 && !TimeWindow.isGiven(parameters)) {
             // What has just arrived may be of any time.
             window = TimeWindow.ALL;
         } else {
-            window =
-                    TimeWindow.parse(
-                            parameters,
-                            now,
-                            search.queryBackendAfter(),
-                            config.queryEndCutoff(),
-                            longest);
+            window = TimeWindow.parse(parameters, config, maxDuration, now);
         }
         return new SearchParameters(
                 query,

@@ -1,15 +1,14 @@
 package io.tempo.querier.api;
 
-import io.tempo.core.tempopb.SearchResponse;
-import io.tempo.core.tempopb.SearchTagValuesResponse;
-import io.tempo.core.tempopb.SearchTagValuesV2Response;
-import io.tempo.core.tempopb.SearchTagsResponse;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+
 import io.tempo.core.tempopb.SearchTagsV2Response;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
-import io.tempo.core.tempopb.TraceSearchMetadata;
 
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -21,32 +20,17 @@ final class StreamedDifferences {
 
     private StreamedDifferences() {}
 
-    /** Traces that are new or have changed. */
-    static UnaryOperator<SearchResponse> ofSearch() {
-        Map<String, TraceSearchMetadata> sent = new HashMap<>();
+    /** The elements of the list that are new or have changed since the answer before. */
+    static <M extends Message> UnaryOperator<M> ofList() {
+        Set<Object> sent = new HashSet<>();
         return answer -> {
-            SearchResponse.Builder fresh = answer.toBuilder().clearTraces();
-            Map<String, TraceSearchMetadata> now = new HashMap<>();
-            for (TraceSearchMetadata trace : answer.getTracesList()) {
-                if (!trace.equals(sent.get(trace.getTraceID()))) {
-                    fresh.addTraces(trace);
-                }
-                now.put(trace.getTraceID(), trace);
-            }
+            FieldDescriptor list = MessageSplitter.list(answer);
+            List<?> all = (List<?>) answer.getField(list);
+            List<?> fresh = all.stream().filter(element -> !sent.contains(element)).toList();
             sent.clear();
-            sent.putAll(now);
-            return fresh.build();
+            sent.addAll(all);
+            return MessageSplitter.typed(answer.toBuilder().setField(list, fresh).build());
         };
-    }
-
-    static UnaryOperator<SearchTagsResponse> ofNames() {
-        Set<String> sent = new HashSet<>();
-        return answer ->
-                answer.toBuilder()
-                        .clearTagNames()
-                        .addAllTagNames(
-                                answer.getTagNamesList().stream().filter(sent::add).toList())
-                        .build();
     }
 
     static UnaryOperator<SearchTagsV2Response> ofScopedNames() {
@@ -62,25 +46,5 @@ final class StreamedDifferences {
             }
             return fresh.build();
         };
-    }
-
-    static UnaryOperator<SearchTagValuesResponse> ofValues() {
-        Set<String> sent = new HashSet<>();
-        return answer ->
-                answer.toBuilder()
-                        .clearTagValues()
-                        .addAllTagValues(
-                                answer.getTagValuesList().stream().filter(sent::add).toList())
-                        .build();
-    }
-
-    static UnaryOperator<SearchTagValuesV2Response> ofTypedValues() {
-        Set<Object> sent = new HashSet<>();
-        return answer ->
-                answer.toBuilder()
-                        .clearTagValues()
-                        .addAllTagValues(
-                                answer.getTagValuesList().stream().filter(sent::add).toList())
-                        .build();
     }
 }

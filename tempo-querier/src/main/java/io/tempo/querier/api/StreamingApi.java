@@ -1,8 +1,6 @@
 package io.tempo.querier.api;
 
 import com.google.protobuf.Message;
-import com.linecorp.armeria.common.QueryParams;
-import com.linecorp.armeria.common.QueryParamsBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
@@ -25,13 +23,9 @@ import io.tempo.core.tempopb.StreamingQuerierGrpc;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.PartialAnswers;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
-import java.util.List;
-import java.util.Locale;
+import java.math.BigDecimal;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * The query API as gRPC streams. A request is turned into the parameters that the HTTP API takes,
@@ -39,25 +33,16 @@ import java.util.function.Function;
  */
 final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
 
-    private static final Logger log = LoggerFactory.getLogger(StreamingApi.class);
-
     private final Executor threads;
-    private final QueryTenants tenants;
-    private final MessageSplitter splitter;
+    private final ApiContext api;
     private final SearchApi search;
     private final TagApi tags;
     private final MetricsApi metrics;
 
     StreamingApi(
-            Executor threads,
-            QueryTenants tenants,
-            MessageSplitter splitter,
-            SearchApi search,
-            TagApi tags,
-            MetricsApi metrics) {
+            Executor threads, ApiContext api, SearchApi search, TagApi tags, MetricsApi metrics) {
         this.threads = threads;
-        this.tenants = tenants;
-        this.splitter = splitter;
+        this.api = api;
         this.search = search;
         this.tags = tags;
         this.metrics = metrics;
@@ -65,32 +50,25 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
 
     @Override
     public void search(SearchRequest request, StreamObserver<SearchResponse> client) {
-        QueryParamsBuilder parameters = QueryParams.builder();
-        add(parameters, "q", request.getQuery());
-        if (request.getTagsCount() > 0) {
-            parameters.add("tags", Logfmt.format(request.getTagsMap()));
-        }
-        addMillis(parameters, "minDuration", request.getMinDurationMs());
-        addMillis(parameters, "maxDuration", request.getMaxDurationMs());
-        add(parameters, "limit", request.getLimit());
-        add(parameters, "spss", request.getSpansPerSpanSet());
-        add(parameters, PageToken.PARAMETER, request.getPage());
-        add(parameters, "start", request.getStart());
-        add(parameters, "end", request.getEnd());
+        Parameters parameters =
+                window(request.getQuery(), request.getStart(), request.getEnd())
+                        .with("tags", Logfmt.format(request.getTagsMap()))
+                        .with("minDuration", millis(request.getMinDurationMs()))
+                        .with("maxDuration", millis(request.getMaxDurationMs()))
+                        .with("limit", unsigned(request.getLimit()))
+                        .with("spss", unsigned(request.getSpansPerSpanSet()))
+                        .with(PageToken.PARAMETER, request.getPage());
         stream(
                 client,
-                "traces",
-                StreamedDifferences.ofSearch(),
-                (caller, partial) ->
-                        search.search(new Parameters(parameters.build()), caller, partial));
+                StreamedDifferences.ofList(),
+                (caller, partial) -> search.search(parameters, caller, partial));
     }
 
     @Override
     public void searchTags(SearchTagsRequest request, StreamObserver<SearchTagsResponse> client) {
         stream(
                 client,
-                "tagNames",
-                StreamedDifferences.ofNames(),
+                StreamedDifferences.ofList(),
                 (caller, partial) -> tags.namesV1(parameters(request), caller, partial));
     }
 
@@ -99,19 +77,14 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
             SearchTagsRequest request, StreamObserver<SearchTagsV2Response> client) {
         stream(
                 client,
-                "scopes",
                 StreamedDifferences.ofScopedNames(),
                 (caller, partial) -> tags.namesV2(parameters(request), caller, partial));
     }
 
     private static Parameters parameters(SearchTagsRequest request) {
-        QueryParamsBuilder parameters = QueryParams.builder();
-        add(parameters, "scope", request.getScope());
-        add(parameters, "q", request.getQuery());
-        add(parameters, "limit", request.getMaxTagsPerScope());
-        add(parameters, "start", request.getStart());
-        add(parameters, "end", request.getEnd());
-        return new Parameters(parameters.build());
+        return window(request.getQuery(), request.getStart(), request.getEnd())
+                .with("scope", request.getScope())
+                .with("limit", unsigned(request.getMaxTagsPerScope()));
     }
 
     @Override
@@ -119,8 +92,7 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
             SearchTagValuesRequest request, StreamObserver<SearchTagValuesResponse> client) {
         stream(
                 client,
-                "tagValues",
-                StreamedDifferences.ofValues(),
+                StreamedDifferences.ofList(),
                 (caller, partial) ->
                         tags.valuesV1(request.getTagName(), parameters(request), caller, partial));
     }
@@ -130,91 +102,70 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
             SearchTagValuesRequest request, StreamObserver<SearchTagValuesV2Response> client) {
         stream(
                 client,
-                "tagValues",
-                StreamedDifferences.ofTypedValues(),
+                StreamedDifferences.ofList(),
                 (caller, partial) ->
                         tags.valuesV2(request.getTagName(), parameters(request), caller, partial));
     }
 
     private static Parameters parameters(SearchTagValuesRequest request) {
-        QueryParamsBuilder parameters = QueryParams.builder();
-        add(parameters, "q", request.getQuery());
-        add(parameters, "limit", request.getMaxTagValues());
-        add(parameters, "start", request.getStart());
-        add(parameters, "end", request.getEnd());
-        return new Parameters(parameters.build());
+        return window(request.getQuery(), request.getStart(), request.getEnd())
+                .with("limit", unsigned(request.getMaxTagValues()));
     }
 
     @Override
     public void metricsQueryRange(
             QueryRangeRequest request, StreamObserver<QueryRangeResponse> client) {
-        QueryParamsBuilder parameters =
-                times(request.getQuery(), request.getStart(), request.getEnd());
-        if (request.getStep() != 0) {
-            parameters.add("step", Long.toUnsignedString(request.getStep()) + "ns");
-        }
-        parameters.add("exact", Boolean.toString(request.getExact()));
-        add(parameters, "exemplars", request.getExemplars());
-        add(parameters, "maxSeries", request.getMaxSeries());
+        long step = request.getStep();
+        Parameters parameters =
+                times(request.getQuery(), request.getStart(), request.getEnd())
+                        .with("step", step == 0 ? "" : Long.toUnsignedString(step) + "ns")
+                        .with("exact", request.getExact())
+                        .with("exemplars", unsigned(request.getExemplars()))
+                        .with("maxSeries", unsigned(request.getMaxSeries()));
         stream(
                 client,
-                "series",
-                message -> message,
-                (caller, partial) ->
-                        metrics.range(new Parameters(parameters.build()), caller, partial));
+                UnaryOperator.identity(),
+                (caller, partial) -> metrics.range(parameters, caller, partial));
     }
 
     @Override
     public void metricsQueryInstant(
             QueryInstantRequest request, StreamObserver<QueryInstantResponse> client) {
-        QueryParamsBuilder parameters =
-                times(request.getQuery(), request.getStart(), request.getEnd());
+        Parameters parameters = times(request.getQuery(), request.getStart(), request.getEnd());
         stream(
                 client,
-                "series",
-                message -> message,
-                (caller, partial) ->
-                        metrics.instant(new Parameters(parameters.build()), caller, partial));
+                UnaryOperator.identity(),
+                (caller, partial) -> metrics.instant(parameters, caller, partial));
     }
 
-    /** Times in nanoseconds, written so that even small ones are not taken for seconds. */
-    private static QueryParamsBuilder times(String query, long startNanos, long endNanos) {
-        QueryParamsBuilder parameters = QueryParams.builder();
-        add(parameters, "q", query);
-        addNanos(parameters, "start", startNanos);
-        addNanos(parameters, "end", endNanos);
-        return parameters;
+    private static Parameters window(String query, int startSeconds, int endSeconds) {
+        return Parameters.NONE
+                .with("q", query)
+                .with("start", unsigned(startSeconds))
+                .with("end", unsigned(endSeconds));
     }
 
-    private static void addNanos(QueryParamsBuilder parameters, String name, long nanos) {
-        if (nanos != 0) {
-            parameters.add(
-                    name,
-                    Long.toUnsignedString(Long.divideUnsigned(nanos, 1_000_000_000))
-                            + String.format(
-                                    Locale.ROOT,
-                                    ".%09d",
-                                    Long.remainderUnsigned(nanos, 1_000_000_000)));
-        }
+    private static Parameters times(String query, long startNanos, long endNanos) {
+        return Parameters.NONE
+                .with("q", query)
+                .with("start", time(startNanos))
+                .with("end", time(endNanos));
     }
 
-    private static void add(QueryParamsBuilder parameters, String name, String value) {
-        if (!value.isEmpty()) {
-            parameters.add(name, value);
-        }
+    /** Seconds with a fraction, so that even few nanoseconds are not taken for seconds. */
+    private static String time(long nanos) {
+        return nanos == 0
+                ? ""
+                : new BigDecimal(Long.toUnsignedString(nanos)).movePointLeft(9).toPlainString();
     }
 
-    /** An unsigned number; 0 is "not given". */
-    private static void add(QueryParamsBuilder parameters, String name, int value) {
-        if (value != 0) {
-            parameters.add(name, Integer.toUnsignedString(value));
-        }
+    /** In a request, 0 is "not given". */
+    private static String unsigned(int value) {
+        return value == 0 ? "" : Integer.toUnsignedString(value);
     }
 
-    private static void addMillis(QueryParamsBuilder parameters, String name, int millis) {
-        if (millis != 0) {
-            parameters.add(name, Integer.toUnsignedString(millis) + "ms");
-        }
+    private static String millis(int value) {
+        return value == 0 ? "" : unsigned(value) + "ms";
     }
 
     /** A question of the API. */
@@ -224,39 +175,31 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
     }
 
     private <M extends Message> void stream(
-            StreamObserver<M> observer,
-            String list,
-            Function<M, M> difference,
-            Question<M> question) {
+            StreamObserver<M> observer, UnaryOperator<M> difference, Question<M> question) {
         var client = (ServerCallStreamObserver<M>) observer;
         // Cancellation is asked for while the query runs; without a handler onNext would throw.
         client.setOnCancelHandler(() -> {});
         ServiceRequestContext ctx = ServiceRequestContext.current();
         // A stream lives as long as its query, which has a time limit of its own.
         ctx.clearRequestTimeout();
-        threads.execute(() -> answer(ctx, client, list, difference, question));
+        threads.execute(() -> answer(ctx, client, difference, question));
     }
 
     private <M extends Message> void answer(
             ServiceRequestContext ctx,
             ServerCallStreamObserver<M> client,
-            String list,
-            Function<M, M> difference,
+            UnaryOperator<M> difference,
             Question<M> question) {
         try {
             Caller caller =
                     Caller.of(
-                            ctx,
-                            tenants.resolve(ctx),
-                            () -> client.isCancelled() || ctx.isCancelled());
-            AnswerStream<M> stream =
-                    new AnswerStream<>(client, difference, message -> split(message, list));
+                            ctx, api.tenants(ctx), () -> client.isCancelled() || ctx.isCancelled());
+            MessageSplitter splitter =
+                    new MessageSplitter(api.config().maxGrpcStreamingPacketSize());
+            AnswerStream<M> stream = new AnswerStream<>(client, difference, splitter);
             stream.complete(question.ask(caller, stream).message());
         } catch (Exception | Error e) {
-            Failure failure = Failure.of(e);
-            if (failure.isInternal()) {
-                log.error("{} failed", ctx.path(), e);
-            }
+            Failure failure = Failure.logged(ctx.path(), e);
             if (!client.isCancelled()) {
                 client.onError(
                         Status.fromCode(failure.code())
@@ -264,11 +207,5 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
                                 .asRuntimeException());
             }
         }
-    }
-
-    private <M extends Message> List<M> split(M message, String list) {
-        return list.equals("series")
-                ? splitter.split(message, list, "status", "message")
-                : splitter.split(message, list);
     }
 }

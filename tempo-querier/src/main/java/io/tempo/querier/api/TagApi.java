@@ -2,7 +2,6 @@ package io.tempo.querier.api;
 
 import com.linecorp.armeria.common.HttpResponse;
 
-import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
@@ -18,9 +17,8 @@ import io.tempo.core.traceql.TagQuery;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.PartialAnswers;
-import io.tempo.querier.frontend.QueryContext;
+import io.tempo.querier.frontend.QueryContext.Operation;
 import io.tempo.querier.frontend.QueryFrontend.TagAnswer;
 import io.tempo.querier.frontend.QueryWork;
 import io.tempo.querier.job.SpanFilter;
@@ -138,17 +136,21 @@ final class TagApi {
                         : EnumSet.of(AttributeScope.valueOf(scope.toUpperCase(Locale.ROOT)));
         TimeWindow window = window(parameters, caller);
         var answer =
-                api.frontend().tagNames(
-                        query(caller, "tag names " + scope + ' ' + filter.text()),
-                        new TagNamesTask(
-                                scopes,
-                                filter,
-                                limit(parameters),
-                                maxBytes(caller),
-                                window.startNanos(),
-                                window.endNanos(),
-                                parameters.usesIndex()),
-                        soFar -> partial.changed(() -> message.apply(soFar.get())));
+                api.frontend()
+                        .tagNames(
+                                api.query(
+                                        caller,
+                                        Operation.METADATA,
+                                        "tag names " + scope + ' ' + filter.text()),
+                                new TagNamesTask(
+                                        scopes,
+                                        filter,
+                                        limit(parameters),
+                                        api.limits(caller).maxBytesPerTagValues(),
+                                        window.startNanos(),
+                                        window.endNanos(),
+                                        parameters.usesIndex()),
+                                partial.from(message));
         return new Reply<>(message.apply(answer), answer.work().unreadable());
     }
 
@@ -230,40 +232,32 @@ final class TagApi {
         int limit = valueLimit(parameters);
         TimeWindow window = window(parameters, caller);
         var answer =
-                api.frontend().tagValues(
-                        query(caller, "tag values " + field.text() + ' ' + filter.text()),
-                        new TagValuesTask(
-                                field,
-                                filter,
-                                limit,
-                                maxBytes(caller),
-                                window.startNanos(),
-                                window.endNanos(),
-                                parameters.usesIndex()),
-                        soFar -> partial.changed(() -> message.apply(soFar.get())));
+                api.frontend()
+                        .tagValues(
+                                api.query(
+                                        caller,
+                                        Operation.METADATA,
+                                        "tag values " + field.text() + ' ' + filter.text()),
+                                new TagValuesTask(
+                                        field,
+                                        filter,
+                                        limit,
+                                        api.limits(caller).maxBytesPerTagValues(),
+                                        window.startNanos(),
+                                        window.endNanos(),
+                                        parameters.usesIndex()),
+                                partial.from(message));
         return new Reply<>(message.apply(answer), answer.work().unreadable());
     }
 
     // ---- what they share ----
 
-    private QueryContext query(Caller caller, String text) {
-        return new QueryContext(
-                caller,
-                QueryContext.Operation.METADATA,
-                text,
-                api.config().apiTimeout(),
-                Explanation.NONE);
-    }
-
     private TimeWindow window(Parameters parameters, Caller caller) throws ApiException {
-        QueryFrontendConfig.Search search = api.config().search();
-        var longest = api.limits(caller).maxSearchDuration();
         return TimeWindow.parse(
                 parameters,
-                api.clock().instant(),
-                search.queryBackendAfter(),
-                api.config().queryEndCutoff(),
-                longest.isZero() ? search.maxDuration() : longest);
+                api.config(),
+                api.limits(caller).maxSearchDuration(),
+                api.clock().instant());
     }
 
     private SpanFilter filter(Parameters parameters, Caller caller) throws ApiException {
@@ -306,10 +300,6 @@ final class TagApi {
 
     private static int valueLimit(Parameters parameters) throws ApiException {
         return (int) Math.min(Integer.MAX_VALUE, parameters.number("limit", 0xFFFFFFFFL, 0));
-    }
-
-    private long maxBytes(Caller caller) {
-        return api.limits(caller).maxBytesPerTagValues();
     }
 
     private static MetadataMetrics metrics(QueryWork work) {

@@ -5,10 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.common.QueryParams;
-import com.linecorp.armeria.common.QueryParamsBuilder;
 
-import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.Scope;
@@ -22,7 +19,6 @@ import io.tempo.querier.api.text.TypedText;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.PartialAnswers;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,8 +42,7 @@ final class TextApi {
     private final SearchApi search;
     private final TagApi tags;
     private final TraceApi traces;
-    private final QueryFrontendConfig config;
-    private final Clock clock;
+    private final ApiContext api;
 
     /**
      * What a text stands for.
@@ -73,17 +68,11 @@ final class TextApi {
     /** Why a query may have found nothing, and other queries. */
     record Suggestions(List<String> notes, List<Alternative> alternatives) {}
 
-    TextApi(
-            SearchApi search,
-            TagApi tags,
-            TraceApi traces,
-            QueryFrontendConfig config,
-            Clock clock) {
+    TextApi(SearchApi search, TagApi tags, TraceApi traces, ApiContext api) {
         this.search = search;
         this.tags = tags;
         this.traces = traces;
-        this.config = config;
-        this.clock = clock;
+        this.api = api;
     }
 
     HttpResponse interpret(ApiCall call) throws ApiException, InterruptedException {
@@ -122,7 +111,7 @@ final class TextApi {
      */
     Interpretation interpret(String text, Parameters range, Caller caller)
             throws ApiException, InterruptedException {
-        SearchParameters.checkSize(text, config);
+        SearchParameters.checkSize(text, api.config());
         if (TypedText.isQuery(text)) {
             KnownAttributes known = known(QueryCorrection.needsAttributes(text), range, caller);
             return Interpretation.of(text, List.of(), QueryCorrection.of(text, known));
@@ -162,14 +151,14 @@ final class TextApi {
      */
     Suggestions suggest(String text, Parameters range, Caller caller)
             throws ApiException, InterruptedException {
-        SearchParameters.checkSize(text, config);
+        SearchParameters.checkSize(text, api.config());
         Query query = TraceQl.parseAndValidate(text);
-        Instant deadline = clock.instant().plus(SUGGESTION_TIME);
+        Instant deadline = api.clock().instant().plus(SUGGESTION_TIME);
         Alternatives alternatives = new Alternatives(query, known(true, range, caller));
         List<String> notes = new ArrayList<>(alternatives.notes());
         List<Alternative> found = new ArrayList<>();
         for (Alternative alternative : alternatives.all()) {
-            if (clock.instant().isAfter(deadline)) {
+            if (api.clock().instant().isAfter(deadline)) {
                 notes.add("There was no time to try all similar queries.");
                 break;
             }
@@ -192,7 +181,7 @@ final class TextApi {
 
     private boolean finds(String query, Parameters range, Caller caller)
             throws ApiException, InterruptedException {
-        Parameters first = new Parameters(times(range).add("q", query).add("limit", "1").build());
+        Parameters first = range.timeRange().with("q", query).with("limit", 1);
         return search.search(first, caller, PartialAnswers.unwanted()).message().getTracesCount()
                 > 0;
     }
@@ -203,7 +192,7 @@ final class TextApi {
             return KnownAttributes.NONE;
         }
         Map<Scope, List<String>> keys = new EnumMap<>(Scope.class);
-        Parameters all = new Parameters(times(range).build());
+        Parameters all = range.timeRange();
         for (SearchTagsV2Scope names :
                 tags.namesV2(all, caller, PartialAnswers.unwanted()).message().getScopesList()) {
             for (Scope scope : Scope.values()) {
@@ -213,13 +202,5 @@ final class TextApi {
             }
         }
         return new KnownAttributes(keys);
-    }
-
-    private static QueryParamsBuilder times(Parameters parameters) {
-        QueryParamsBuilder times = QueryParams.builder();
-        for (String name : List.of("since", "start", "end")) {
-            parameters.text(name).ifPresent(value -> times.add(name, value));
-        }
-        return times;
     }
 }

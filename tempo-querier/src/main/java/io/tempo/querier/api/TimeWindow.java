@@ -1,5 +1,6 @@
 package io.tempo.querier.api;
 
+import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.GoDuration;
 
 import java.time.Duration;
@@ -27,50 +28,49 @@ record TimeWindow(long startSeconds, long endSeconds) {
     }
 
     /**
-     * Reads {@code since}, or {@code start} and {@code end}; without any, the last {@code recent}.
+     * Reads {@code since}, or {@code start} and {@code end}; without any, the recent time.
      *
-     * @param cutoff how close to now a window may end
-     * @param longest the longest window; zero for any
+     * @param maxDuration the longest window of the tenant; zero for that of the configuration
      */
     static TimeWindow parse(
-            Parameters parameters, Instant now, Duration recent, Duration cutoff, Duration longest)
+            Parameters parameters, QueryFrontendConfig config, Duration maxDuration, Instant now)
             throws ApiException {
-        long latest = now.minus(cutoff).getEpochSecond();
+        long latest = now.minus(config.queryEndCutoff()).getEpochSecond();
+        TimeWindow recent =
+                new TimeWindow(latest - config.search().queryBackendAfter().toSeconds(), latest);
         Optional<Duration> since = parameters.since(ChronoUnit.FOREVER.getDuration());
         if (since.isPresent()) {
-            return checked(latest - since.get().toSeconds(), latest, longest);
+            return checked(latest - since.get().toSeconds(), latest, config, maxDuration);
         }
         boolean hasStart = parameters.text("start").isPresent();
         boolean hasEnd = parameters.text("end").isPresent();
-        if (!hasStart && !hasEnd) {
-            return new TimeWindow(latest - recent.toSeconds(), latest);
-        }
         long start = parameters.number("start", MAX_SECONDS, 0);
         long end = parameters.number("end", MAX_SECONDS, 0);
-        if (!hasStart || !hasEnd) {
+        if (hasStart != hasEnd) {
             throw ApiException.badRequest(
                     "start and end must be given together: only "
                             + (hasStart ? "start" : "end")
                             + " was given");
         }
         if (end == 0 && start == 0) {
-            return new TimeWindow(latest - recent.toSeconds(), latest);
+            return recent;
         }
         if (end <= start) {
             throw ApiException.badRequest(
                     "start must be before end: got start=" + start + " end=" + end);
         }
-        TimeWindow window = checked(start, end, longest);
-        if (window.endSeconds <= latest || cutoff.isZero()) {
+        TimeWindow window = checked(start, end, config, maxDuration);
+        if (window.endSeconds <= latest || config.queryEndCutoff().isZero()) {
             return window;
         }
-        return start <= latest
-                ? new TimeWindow(start, latest)
-                : new TimeWindow(latest - recent.toSeconds(), latest);
+        return start <= latest ? new TimeWindow(start, latest) : recent;
     }
 
-    /** A window, unless it is longer than {@code longest}; zero allows any. */
-    static TimeWindow checked(long start, long end, Duration longest) throws ApiException {
+    /** A window, unless it is too long. */
+    static TimeWindow checked(
+            long start, long end, QueryFrontendConfig config, Duration maxDuration)
+            throws ApiException {
+        Duration longest = maxDuration.isZero() ? config.search().maxDuration() : maxDuration;
         if (!longest.isZero() && end - start > longest.toSeconds()) {
             throw ApiException.badRequest(
                     "the range from start="

@@ -5,10 +5,8 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.util.TimeoutMode;
-import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
-import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TruncationMarks;
@@ -16,9 +14,8 @@ import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.TraceByIDMetrics;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.QueryContext;
-import io.tempo.querier.frontend.QueryFrontend;
+import io.tempo.querier.frontend.QueryContext.Operation;
 import io.tempo.querier.frontend.TraceAnswer;
 import io.tempo.querier.frontend.TraceLookup;
 import io.tempo.querier.frontend.TraceQuery;
@@ -32,7 +29,6 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.ToLongFunction;
 
 /** {@code /api/traces/{id}}, {@code /api/v2/traces/{id}} and its outline. */
 final class TraceApi {
@@ -50,20 +46,10 @@ final class TraceApi {
     /** Larger traces are streamed; encoded. */
     private static final int MAX_UNSTREAMED_BYTES = 1 << 20;
 
-    private final QueryFrontend frontend;
-    private final QueryFrontendConfig config;
-    private final ToLongFunction<TenantId> maxBytes;
+    private final ApiContext api;
 
-    /**
-     * The endpoints.
-     *
-     * @param maxBytes how large a tenant's traces may become; 0: no limit
-     */
-    TraceApi(
-            QueryFrontend frontend, QueryFrontendConfig config, ToLongFunction<TenantId> maxBytes) {
-        this.frontend = frontend;
-        this.config = config;
-        this.maxBytes = maxBytes;
+    TraceApi(ApiContext api) {
+        this.api = api;
     }
 
     /**
@@ -83,7 +69,7 @@ final class TraceApi {
             }
             return HttpResponse.of(ResponseHeaders.of(HttpStatus.NOT_FOUND));
         }
-        return respond(call.ctx(), caller, query, SpanFilter.ALL, answer, TraceBody.Version.V1);
+        return respond(call, query, SpanFilter.ALL, answer, TraceBody.Version.V1);
     }
 
     /** What an answer lacks, for the header; spans that a filter has left out are not missing. */
@@ -123,18 +109,17 @@ final class TraceApi {
         }
         SpanFilter wanted = filter.map(TraceFilter::filter).orElse(SpanFilter.ALL);
         TraceAnswer answer = find(caller, query, wanted);
-        return respond(call.ctx(), caller, query, wanted, answer, TraceBody.Version.V2);
+        return respond(call, query, wanted, answer, TraceBody.Version.V2);
     }
 
     private HttpResponse respond(
-            ServiceRequestContext ctx,
-            Caller caller,
+            ApiCall call,
             TraceQuery query,
             SpanFilter filter,
             TraceAnswer answer,
             TraceBody.Version version) {
         List<String> missing = missing(query, answer);
-        ResponseFormat format = ResponseFormat.of(ctx.request().headers());
+        ResponseFormat format = call.format();
         if (answer.rest().isEmpty() && answer.trace().getSerializedSize() <= MAX_UNSTREAMED_BYTES) {
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             TraceBody body =
@@ -143,12 +128,13 @@ final class TraceApi {
             body.finish(withoutTrace(messages(query, answer)).build());
             return format.response(HttpData.wrap(bytes.toByteArray()), missing);
         }
-        long timeoutMillis = ctx.requestTimeoutMillis();
+        Caller caller = call.caller();
+        long timeoutMillis = call.ctx().requestTimeoutMillis();
         TraceStream.Pages pages =
                 rest -> {
                     // The timeout is for a page: a large download may take as long as it moves.
                     if (timeoutMillis > 0) {
-                        ctx.setRequestTimeoutMillis(TimeoutMode.SET_FROM_NOW, timeoutMillis);
+                        call.ctx().setRequestTimeoutMillis(TimeoutMode.SET_FROM_NOW, timeoutMillis);
                     }
                     return find(caller, rest, filter);
                 };
@@ -162,7 +148,7 @@ final class TraceApi {
     TraceByIDResponse v2(String id, Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         TraceQuery query = query(id, parameters, caller.tenants());
-        long wholeBytes = frontend.maxWholeTraceBytes();
+        long wholeBytes = api.frontend().maxWholeTraceBytes();
         boolean isMemoryBound = query.maxBytes() == 0 || query.maxBytes() > wholeBytes;
         Optional<TraceFilter> filter = TraceFilter.parse(parameters);
         Optional<TraceFilter> relatives = filter.filter(TraceFilter::keepsRelatives);
@@ -197,7 +183,8 @@ final class TraceApi {
     TraceAnswer inMemory(String id, Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         TraceQuery query = query(id, parameters, caller.tenants());
-        return find(caller, query.withMaxBytes(frontend.maxWholeTraceBytes()), SpanFilter.ALL);
+        return find(
+                caller, query.withMaxBytes(api.frontend().maxWholeTraceBytes()), SpanFilter.ALL);
     }
 
     /** The message of version 2 about missing data. */
@@ -233,7 +220,7 @@ final class TraceApi {
         TraceQuery query = query(call.ctx().pathParam(ID), parameters, call.tenants());
         SpanFilter filter = TraceFilter.spans(parameters);
         TraceLookup.Outlined found =
-                frontend.outline(context(call.caller(), query), query, filter, MAX_OUTLINE);
+                api.frontend().outline(context(call.caller(), query), query, filter, MAX_OUTLINE);
         found.outline().placeSpansWithoutStart();
         List<String> missing = new ArrayList<>();
         if (found.isCut()) {
@@ -262,7 +249,7 @@ final class TraceApi {
         TraceQuery query =
                 new TraceQuery(id, TraceQuery.Where.EVERYWHERE, Long.MIN_VALUE, Long.MAX_VALUE, 0);
         TraceOutline oldest =
-                frontend.outline(context(caller, query), query, SpanFilter.ALL, 1).outline();
+                api.frontend().outline(context(caller, query), query, SpanFilter.ALL, 1).outline();
         return oldest.count() == 0
                 ? OptionalLong.empty()
                 : OptionalLong.of(oldest.column(TraceOutline.Column.START)[0]);
@@ -278,16 +265,11 @@ final class TraceApi {
 
     private TraceAnswer find(Caller caller, TraceQuery query, SpanFilter filter)
             throws InterruptedException {
-        return frontend.findTrace(context(caller, query), query, filter);
+        return api.frontend().findTrace(context(caller, query), query, filter);
     }
 
     private QueryContext context(Caller caller, TraceQuery query) {
-        return new QueryContext(
-                caller,
-                QueryContext.Operation.TRACES,
-                query.id().toHex(),
-                config.apiTimeout(),
-                Explanation.NONE);
+        return api.query(caller, Operation.TRACES, query.id().toHex());
     }
 
     private TraceQuery query(String text, Parameters parameters, List<TenantId> tenants)
@@ -332,7 +314,11 @@ final class TraceApi {
 
     /** The most generous limit of some tenants; 0 if one of them has none. */
     long maxBytes(List<TenantId> tenants) {
-        LongSummaryStatistics limits = tenants.stream().mapToLong(maxBytes).summaryStatistics();
+        LongSummaryStatistics limits =
+                tenants.stream()
+                        .map(api.tenantLimits())
+                        .mapToLong(QueryLimits::maxBytesPerTrace)
+                        .summaryStatistics();
         return limits.getMin() == 0 ? 0 : Math.max(0, limits.getMax());
     }
 

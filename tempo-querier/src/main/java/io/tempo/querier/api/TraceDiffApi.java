@@ -3,12 +3,9 @@ package io.tempo.querier.api;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.QueryParams;
-import com.linecorp.armeria.common.QueryParamsBuilder;
 
 import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
@@ -60,14 +57,14 @@ final class TraceDiffApi {
                         side(question, "compare"),
                         format(Json.pathIgnoringCase(question, "format").asText()),
                         call.caller());
-        return ResponseFormat.JSON.response(HttpData.ofUtf8(answer.toString()), List.of());
+        return ResponseFormat.json(answer, List.of());
     }
 
     /** Fetches both traces and compares them. */
     ObjectNode diff(Side base, Side compare, TraceComparison.Format format, Caller caller)
             throws ApiException, InterruptedException {
-        id(base);
-        id(compare);
+        String baseId = id(base);
+        String compareId = id(compare);
         Trace a = fetch(base, caller);
         Trace b = fetch(compare, caller);
         long most = traces.maxBytes(caller.tenants());
@@ -77,7 +74,7 @@ final class TraceDiffApi {
                     "both traces together are larger than " + most + " bytes");
         }
         return new TraceComparison(
-                        id(base), a.getResourceSpansList(), id(compare), b.getResourceSpansList())
+                        baseId, a.getResourceSpansList(), compareId, b.getResourceSpansList())
                 .json(format);
     }
 
@@ -115,16 +112,10 @@ final class TraceDiffApi {
     }
 
     private Trace fetch(Side side, Caller caller) throws ApiException, InterruptedException {
-        QueryParamsBuilder parameters = QueryParams.builder();
-        if (!side.start.isEmpty()) {
-            parameters.add("start", side.start);
-        }
-        if (!side.end.isEmpty()) {
-            parameters.add("end", side.end);
-        }
+        Parameters times = Parameters.NONE.with("start", side.start).with("end", side.end);
         TraceByIDResponse response;
         try {
-            response = traces.v2(side.traceId, new Parameters(parameters.build()), caller);
+            response = traces.v2(side.traceId, times, caller);
         } catch (ApiException e) {
             throw new ApiException(
                     e.status(), e.getMessage().replace("start must", side.role + ".start must"));

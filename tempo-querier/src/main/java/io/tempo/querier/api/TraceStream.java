@@ -77,10 +77,7 @@ final class TraceStream {
             page = pages.read(rest);
             messages.addAll(TraceApi.messages(query, page));
         } catch (InterruptedException | RuntimeException e) {
-            Failure failure = Failure.of(e);
-            if (failure.isInternal()) {
-                log.error("reading trace {} failed", query.id().toHex(), e);
-            }
+            Failure failure = Failure.logged("reading trace " + query.id().toHex(), e);
             messages.add("The newer spans of the trace could not be read: " + failure.message());
         }
     }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.math.BigDecimal;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -31,7 +32,7 @@ class MetricsParametersTest {
 
     private static MetricsParameters range(QueryFrontendConfig config, String query)
             throws ApiException {
-        return MetricsParameters.parseRange(parameters(query), config, Duration.ZERO, NOW);
+        return MetricsParameters.parse(parameters(query), false, config, Duration.ZERO, NOW);
     }
 
     private static MetricsParameters range(String query) throws ApiException {
@@ -39,8 +40,8 @@ class MetricsParametersTest {
     }
 
     private static MetricsParameters instant(String query) throws ApiException {
-        return MetricsParameters.parseInstant(
-                parameters("q=x&" + query), ONE_DAY, Duration.ZERO, NOW);
+        return MetricsParameters.parse(
+                parameters("q=x&" + query), true, ONE_DAY, Duration.ZERO, NOW);
     }
 
     private static Parameters parameters(String query) {
@@ -132,8 +133,8 @@ class MetricsParametersTest {
         MetricsParameters range = range(config, "q=x&since=5m&step=10");
         assertThat(range.axis().endNanos()).isEqualTo(1_767_225_570 * SECOND);
         MetricsParameters instant =
-                MetricsParameters.parseInstant(
-                        parameters("q=x&since=5m"), config, Duration.ZERO, NOW);
+                MetricsParameters.parse(
+                        parameters("q=x&since=5m"), true, config, Duration.ZERO, NOW);
         assertThat(instant.axis().endNanos()).isEqualTo(NOW_NANOS - 30 * SECOND);
         assertThatThrownBy(() -> range(config, "q=x&since=20s&step=1"))
                 .hasMessageContaining("query_end_cutoff");
@@ -183,8 +184,8 @@ class MetricsParametersTest {
         Parameters parameters = parameters("q=x&since=2h");
         assertThatThrownBy(
                         () ->
-                                MetricsParameters.parseRange(
-                                        parameters, ONE_DAY, Duration.ofHours(1), NOW))
+                                MetricsParameters.parse(
+                                        parameters, false, ONE_DAY, Duration.ofHours(1), NOW))
                 .hasMessageContaining("1h0m0s");
     }
 
@@ -219,14 +220,13 @@ class MetricsParametersTest {
             @ForAll long start, @ForAll long end, @ForAll long step, @ForAll boolean instant) {
         try {
             MetricsParameters parameters =
-                    MetricsParameters.of(
-                            "x",
-                            start,
-                            end,
-                            step,
+                    MetricsParameters.parse(
+                            Parameters.NONE
+                                    .with("q", "x")
+                                    .with("start", BigDecimal.valueOf(start, 9).toPlainString())
+                                    .with("end", BigDecimal.valueOf(end, 9).toPlainString())
+                                    .with("step", step == 0 ? null : step + "ns"),
                             instant,
-                            0,
-                            0,
                             ANY_DURATION,
                             Duration.ZERO,
                             NOW);

@@ -61,7 +61,7 @@ final class QueryReportTest {
     }
 
     private static JsonNode json(QueryReport report) {
-        return ReportJson.of(QueryOutline.of(TraceQl.parse("{ }")), List.of(), report);
+        return report.toJson(QueryOutline.of(TraceQl.parse("{ }")), List.of());
     }
 
     @Test
