@@ -57,71 +57,56 @@ final class FrequentMessages {
 
     private static void series(StringBuilder out, TimeSeries series) {
         out.append('{');
-        int empty = out.length();
-        attributes(out, empty, "labels", series.getLabelsList());
+        list(out, "labels", series.getLabelsList(), FrequentMessages::attribute);
         if (series.getSamplesCount() > 0) {
-            name(out, empty, "samples");
-            out.append('[');
-            for (int i = 0; i < series.getSamplesCount(); i++) {
-                separate(out, i);
-                sample(out, series.getSamples(i));
+            name(out, "samples").append('[');
+            for (Sample sample : series.getSamplesList()) {
+                sample(JsonText.next(out), sample);
             }
             out.append(']');
         }
-        list(out, empty, "exemplars", series.getExemplarsList(), ProtoJson::anyMessage);
+        list(out, "exemplars", series.getExemplarsList(), ProtoJson::anyMessage);
         if (Double.doubleToRawLongBits(series.getOverall()) != 0) {
-            name(out, empty, "overall");
-            JsonText.number(out, series.getOverall());
+            JsonText.number(name(out, "overall"), series.getOverall());
         }
         out.append('}');
     }
 
     private static void trace(StringBuilder out, TraceSearchMetadata trace) {
         out.append('{');
-        int empty = out.length();
-        text(out, empty, "traceID", trace.getTraceID());
-        text(out, empty, "rootServiceName", trace.getRootServiceName());
-        text(out, empty, "rootTraceName", trace.getRootTraceName());
-        unsigned(out, empty, "startTimeUnixNano", trace.getStartTimeUnixNano());
-        small(out, empty, "durationMs", trace.getDurationMs());
+        text(out, "traceID", trace.getTraceID());
+        text(out, "rootServiceName", trace.getRootServiceName());
+        text(out, "rootTraceName", trace.getRootTraceName());
+        unsigned(out, "startTimeUnixNano", trace.getStartTimeUnixNano());
+        small(out, "durationMs", trace.getDurationMs());
         if (trace.hasSpanSet()) {
-            name(out, empty, "spanSet");
-            spanSet(out, trace.getSpanSet());
+            spanSet(name(out, "spanSet"), trace.getSpanSet());
         }
-        list(out, empty, "spanSets", trace.getSpanSetsList(), FrequentMessages::spanSet);
+        list(out, "spanSets", trace.getSpanSetsList(), FrequentMessages::spanSet);
         if (trace.getServiceStatsCount() > 0) {
-            name(out, empty, "serviceStats");
-            services(out, trace.getServiceStatsMap());
+            services(name(out, "serviceStats"), trace.getServiceStatsMap());
         }
         if (trace.hasCause()) {
-            name(out, empty, "cause");
-            ProtoJson.anyMessage(out, trace.getCause());
+            ProtoJson.anyMessage(name(out, "cause"), trace.getCause());
         }
-        unsigned(out, empty, "durationNanos", trace.getDurationNanos());
-        list(out, empty, "otherErrors", trace.getOtherErrorsList(), ProtoJson::anyMessage);
-        small(out, empty, "otherErrorCount", trace.getOtherErrorCount());
-        small(out, empty, "rootStatusCode", trace.getRootStatusCode());
-        list(out, empty, "calls", trace.getCallsList(), ProtoJson::anyMessage);
-        text(out, empty, "outcome", trace.getOutcome());
+        unsigned(out, "durationNanos", trace.getDurationNanos());
+        list(out, "otherErrors", trace.getOtherErrorsList(), ProtoJson::anyMessage);
+        small(out, "otherErrorCount", trace.getOtherErrorCount());
+        small(out, "rootStatusCode", trace.getRootStatusCode());
+        list(out, "calls", trace.getCallsList(), ProtoJson::anyMessage);
+        text(out, "outcome", trace.getOutcome());
         if (trace.hasRequest()) {
-            name(out, empty, "request");
-            ProtoJson.anyMessage(out, trace.getRequest());
+            ProtoJson.anyMessage(name(out, "request"), trace.getRequest());
         }
         out.append('}');
     }
 
     private static <T> void list(
-            StringBuilder out,
-            int empty,
-            String name,
-            List<T> items,
-            BiConsumer<StringBuilder, T> writer) {
+            StringBuilder out, String name, List<T> items, BiConsumer<StringBuilder, T> writer) {
         if (!items.isEmpty()) {
-            name(out, empty, name);
-            out.append('[');
-            for (int i = 0; i < items.size(); i++) {
-                separate(out, i);
-                writer.accept(out, items.get(i));
+            name(out, name).append('[');
+            for (T item : items) {
+                writer.accept(JsonText.next(out), item);
             }
             out.append(']');
         }
@@ -129,14 +114,11 @@ final class FrequentMessages {
 
     private static void services(StringBuilder out, Map<String, ServiceStats> services) {
         out.append('{');
-        int empty = out.length();
         for (Map.Entry<String, ServiceStats> service : new TreeMap<>(services).entrySet()) {
-            separate(out, out.length() - empty);
-            JsonText.text(out, service.getKey());
+            JsonText.text(JsonText.next(out), service.getKey());
             out.append(":{");
-            int noCounts = out.length();
-            small(out, noCounts, "spanCount", service.getValue().getSpanCount());
-            small(out, noCounts, "errorCount", service.getValue().getErrorCount());
+            small(out, "spanCount", service.getValue().getSpanCount());
+            small(out, "errorCount", service.getValue().getErrorCount());
             out.append('}');
         }
         out.append('}');
@@ -144,36 +126,20 @@ final class FrequentMessages {
 
     private static void spanSet(StringBuilder out, SpanSet set) {
         out.append('{');
-        int empty = out.length();
-        list(out, empty, "spans", set.getSpansList(), FrequentMessages::span);
-        small(out, empty, "matched", set.getMatched());
-        attributes(out, empty, "attributes", set.getAttributesList());
+        list(out, "spans", set.getSpansList(), FrequentMessages::span);
+        small(out, "matched", set.getMatched());
+        list(out, "attributes", set.getAttributesList(), FrequentMessages::attribute);
         out.append('}');
     }
 
     private static void span(StringBuilder out, Span span) {
         out.append('{');
-        int empty = out.length();
-        text(out, empty, "spanID", span.getSpanID());
-        text(out, empty, "name", span.getName());
-        unsigned(out, empty, "startTimeUnixNano", span.getStartTimeUnixNano());
-        unsigned(out, empty, "durationNanos", span.getDurationNanos());
-        attributes(out, empty, "attributes", span.getAttributesList());
+        text(out, "spanID", span.getSpanID());
+        text(out, "name", span.getName());
+        unsigned(out, "startTimeUnixNano", span.getStartTimeUnixNano());
+        unsigned(out, "durationNanos", span.getDurationNanos());
+        list(out, "attributes", span.getAttributesList(), FrequentMessages::attribute);
         out.append('}');
-    }
-
-    private static void attributes(
-            StringBuilder out, int empty, String name, List<KeyValue> attributes) {
-        if (attributes.isEmpty()) {
-            return;
-        }
-        name(out, empty, name);
-        out.append('[');
-        for (int i = 0; i < attributes.size(); i++) {
-            separate(out, i);
-            attribute(out, attributes.get(i));
-        }
-        out.append(']');
     }
 
     private static void attribute(StringBuilder out, KeyValue attribute) {
@@ -182,11 +148,9 @@ final class FrequentMessages {
             return;
         }
         out.append('{');
-        int empty = out.length();
-        text(out, empty, "key", attribute.getKey());
+        text(out, "key", attribute.getKey());
         if (attribute.hasValue()) {
-            name(out, empty, "value");
-            value(out, attribute.getValue());
+            value(name(out, "value"), attribute.getValue());
         }
         out.append('}');
     }
@@ -215,44 +179,25 @@ final class FrequentMessages {
     // ---- fields; zero values are left out ----
 
     /** The name of a field, which needs no escapes; not for keys of maps. */
-    private static void name(StringBuilder out, int empty, String name) {
-        separate(out, out.length() - empty);
-        out.append('"').append(name).append("\":");
+    private static StringBuilder name(StringBuilder out, String name) {
+        return JsonText.next(out).append('"').append(name).append("\":");
     }
 
-    private static void separate(StringBuilder out, int before) {
-        if (before > 0) {
-            out.append(',');
-        }
-    }
-
-    private static void text(StringBuilder out, int empty, String name, String value) {
+    private static void text(StringBuilder out, String name, String value) {
         if (!value.isEmpty()) {
-            name(out, empty, name);
-            JsonText.text(out, value);
+            JsonText.text(name(out, name), value);
         }
     }
 
-    private static void small(StringBuilder out, int empty, String name, int value) {
+    private static void small(StringBuilder out, String name, int value) {
         if (value != 0) {
-            name(out, empty, name);
-            out.append(Integer.toUnsignedLong(value));
+            name(out, name).append(Integer.toUnsignedLong(value));
         }
     }
 
-    private static void integer(StringBuilder out, int empty, String name, long value) {
+    private static void unsigned(StringBuilder out, String name, long value) {
         if (value != 0) {
-            name(out, empty, name);
-            out.append('"').append(value).append('"');
-        }
-    }
-
-    private static void unsigned(StringBuilder out, int empty, String name, long value) {
-        if (value < 0) {
-            name(out, empty, name);
-            out.append('"').append(Long.toUnsignedString(value)).append('"');
-        } else {
-            integer(out, empty, name, value);
+            name(out, name).append('"').append(Long.toUnsignedString(value)).append('"');
         }
     }
 }

@@ -1,11 +1,10 @@
 package io.tempo.querier.api;
 
 import java.math.BigDecimal;
+import java.util.HexFormat;
 
 /** Writes the scalars of JSON answers. Stateless. */
 final class JsonText {
-
-    private static final char[] HEX = "0123456789abcdef".toCharArray();
 
     /** Below this, whole numbers are written as such. */
     private static final double MAX_EXACT = 1L << 53;
@@ -39,6 +38,13 @@ final class JsonText {
             }
             out.append('e').append(exponent < 0 ? '-' : '+').append(Math.abs(exponent));
         }
+    }
+
+    /** Writes the comma before an element or a field, unless it is the first. */
+    static StringBuilder next(StringBuilder out) {
+        // Text that was already sent ended with an element.
+        char last = out.isEmpty() ? '}' : out.charAt(out.length() - 1);
+        return last == '{' || last == '[' ? out : out.append(',');
     }
 
     static void text(StringBuilder out, String s) {
@@ -88,10 +94,6 @@ final class JsonText {
     }
 
     private static void escape(StringBuilder out, char c) {
-        out.append("\\u")
-                .append(HEX[c >> 12])
-                .append(HEX[c >> 8 & 15])
-                .append(HEX[c >> 4 & 15])
-                .append(HEX[c & 15]);
+        out.append("\\u").append(HexFormat.of().toHexDigits(c));
     }
 }

@@ -57,14 +57,10 @@ final class LlmFormat {
             return root;
         }
         ObjectNode trace = root.putObject("trace");
-        ArrayNode services = JSON.arrayNode();
-        for (ResourceSpans resource : response.getTrace().getResourceSpansList()) {
-            if (!trace.has("traceId")) {
-                trace.put("traceId", hex(resource.getScopeSpans(0).getSpans(0).getTraceId()));
-            }
-            services.add(service(resource));
-        }
-        trace.set("services", services);
+        List<ResourceSpans> resources = response.getTrace().getResourceSpansList();
+        trace.put("traceId", hex(resources.getFirst().getScopeSpans(0).getSpans(0).getTraceId()));
+        ArrayNode services = trace.putArray("services");
+        resources.forEach(resource -> services.add(service(resource)));
         root.putObject("metrics").put("inspectedBytes", response.getMetrics().getInspectedBytes());
         if (response.getStatus() != PartialStatus.COMPLETE) {
             root.put("status", response.getStatus().name());
@@ -108,23 +104,19 @@ final class LlmFormat {
             node.put("durationMs", (double) nanos / NANOS_PER_MILLI);
         }
         node.set("attributes", AttributeJson.of(span.getAttributesList()));
-        if (span.getEventsCount() > 0) {
-            ArrayNode events = node.putArray("events");
-            for (Span.Event event : span.getEventsList()) {
-                ObjectNode e = events.addObject();
-                e.put("name", event.getName());
-                e.put("timeUnixNano", Long.toUnsignedString(event.getTimeUnixNano()));
-                e.set("attributes", AttributeJson.of(event.getAttributesList()));
-            }
+        for (Span.Event event : span.getEventsList()) {
+            node.withArrayProperty("events")
+                    .addObject()
+                    .put("name", event.getName())
+                    .put("timeUnixNano", Long.toUnsignedString(event.getTimeUnixNano()))
+                    .set("attributes", AttributeJson.of(event.getAttributesList()));
         }
-        if (span.getLinksCount() > 0) {
-            ArrayNode links = node.putArray("links");
-            for (Span.Link link : span.getLinksList()) {
-                ObjectNode l = links.addObject();
-                l.put("traceId", hex(link.getTraceId()));
-                l.put("spanId", hex(link.getSpanId()));
-                l.set("attributes", AttributeJson.of(link.getAttributesList()));
-            }
+        for (Span.Link link : span.getLinksList()) {
+            node.withArrayProperty("links")
+                    .addObject()
+                    .put("traceId", hex(link.getTraceId()))
+                    .put("spanId", hex(link.getSpanId()))
+                    .set("attributes", AttributeJson.of(link.getAttributesList()));
         }
         node.putObject("status")
                 .put("code", span.getStatus().getCode().name())
@@ -141,13 +133,9 @@ final class LlmFormat {
         ObjectNode root = JSON.objectNode();
         ObjectNode byType = root.putObject("tagValues");
         for (TagValue value : response.getTagValuesList()) {
-            array(byType, value.getType()).add(value.getValue());
+            byType.withArrayProperty(value.getType()).add(value.getValue());
         }
         root.putObject("metrics").put("inspectedBytes", response.getMetrics().getInspectedBytes());
         return root;
-    }
-
-    private static ArrayNode array(ObjectNode node, String name) {
-        return node.get(name) instanceof ArrayNode array ? array : node.putArray(name);
     }
 }

@@ -142,8 +142,6 @@ final class McpTools {
                 "Narrow the values with filter-query.");
     }
 
-    
-
     /** Models write keys as OpenTelemetry does, without a scope. */
     private static String inAnyScope(String name) {
         try {

@@ -30,18 +30,17 @@ public final class ProtoJson {
                     "tempopb.QueryRangeResponse.series");
 
     private final StringBuilder out;
-    private final boolean quickly;
-    private Runnable afterElement = () -> {};
+    private final Runnable afterElement;
 
-    private ProtoJson(StringBuilder out, boolean quickly) {
+    private ProtoJson(StringBuilder out, Runnable afterElement) {
         this.out = out;
-        this.quickly = quickly;
+        this.afterElement = afterElement;
     }
 
     /** The message as JSON, without any white space. */
     public static String print(Message message) {
         StringBuilder out = new StringBuilder(1024);
-        new ProtoJson(out, true).message(message);
+        append(out, message, () -> {});
         return out.toString();
     }
 
@@ -51,41 +50,27 @@ public final class ProtoJson {
      * @param afterElement called after elements of lists; may take the text out of {@code out}
      */
     static void append(StringBuilder out, Message message, Runnable afterElement) {
-        ProtoJson json = new ProtoJson(out, true);
-        json.afterElement = afterElement;
-        json.message(message);
-    }
-
-    /** The same text, all of it written by descriptors. */
-    static String printByDescriptor(Message message) {
-        StringBuilder out = new StringBuilder(1024);
-        new ProtoJson(out, false).message(message);
-        return out.toString();
+        new ProtoJson(out, afterElement).message(message);
     }
 
     /** Writes a message that is not among the frequent ones, or has something unusual. */
     static void anyMessage(StringBuilder out, MessageOrBuilder message) {
-        new ProtoJson(out, true).anyMessage(message);
+        new ProtoJson(out, () -> {}).anyMessage(message);
     }
 
     private void message(MessageOrBuilder message) {
-        if (!quickly || !FrequentMessages.write(out, message)) {
+        if (!FrequentMessages.write(out, message)) {
             anyMessage(message);
         }
     }
 
     private void anyMessage(MessageOrBuilder message) {
         out.append('{');
-        boolean first = true;
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             if (!shown(message, field)) {
                 continue;
             }
-            if (!first) {
-                out.append(',');
-            }
-            first = false;
-            JsonText.text(out, field.getJsonName());
+            JsonText.text(JsonText.next(out), field.getJsonName());
             out.append(':');
             if (field.isMapField()) {
                 map((List<?>) message.getField(field), field);
@@ -107,11 +92,9 @@ public final class ProtoJson {
 
     private void list(List<?> values, FieldDescriptor field) {
         out.append('[');
-        for (int i = 0; i < values.size(); i++) {
-            if (i > 0) {
-                out.append(',');
-            }
-            value(values.get(i), field);
+        for (Object value : values) {
+            JsonText.next(out);
+            value(value, field);
             afterElement.run();
         }
         out.append(']');
@@ -126,13 +109,8 @@ public final class ProtoJson {
             sorted.put(e.getField(keyField).toString(), e.getField(valueField));
         }
         out.append('{');
-        boolean first = true;
         for (Map.Entry<String, Object> entry : sorted.entrySet()) {
-            if (!first) {
-                out.append(',');
-            }
-            first = false;
-            JsonText.text(out, entry.getKey());
+            JsonText.text(JsonText.next(out), entry.getKey());
             out.append(':');
             value(entry.getValue(), valueField);
         }

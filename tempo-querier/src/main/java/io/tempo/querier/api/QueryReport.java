@@ -107,8 +107,6 @@ final class QueryReport implements Explanation {
         }
     }
 
-    
-
     /**
      * A report on a query with a window.
      *

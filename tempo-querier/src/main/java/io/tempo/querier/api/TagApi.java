@@ -135,22 +135,18 @@ final class TagApi {
                         ? EnumSet.allOf(AttributeScope.class)
                         : EnumSet.of(AttributeScope.valueOf(scope.toUpperCase(Locale.ROOT)));
         TimeWindow window = window(parameters, caller);
-        var answer =
-                api.frontend()
-                        .tagNames(
-                                api.query(
-                                        caller,
-                                        Operation.METADATA,
-                                        "tag names " + scope + ' ' + filter.text()),
-                                new TagNamesTask(
-                                        scopes,
-                                        filter,
-                                        limit(parameters),
-                                        api.limits(caller).maxBytesPerTagValues(),
-                                        window.startNanos(),
-                                        window.endNanos(),
-                                        parameters.usesIndex()),
-                                partial.from(message));
+        var task =
+                new TagNamesTask(
+                        scopes,
+                        filter,
+                        limit(parameters),
+                        api.limits(caller).maxBytesPerTagValues(),
+                        window.startNanos(),
+                        window.endNanos(),
+                        parameters.usesIndex());
+        var query =
+                api.query(caller, Operation.METADATA, "tag names " + scope + ' ' + filter.text());
+        var answer = api.frontend().tagNames(query, task, partial.from(message));
         return new Reply<>(message.apply(answer), answer.work().unreadable());
     }
 
@@ -231,22 +227,18 @@ final class TagApi {
             throws ApiException, InterruptedException {
         int limit = valueLimit(parameters);
         TimeWindow window = window(parameters, caller);
-        var answer =
-                api.frontend()
-                        .tagValues(
-                                api.query(
-                                        caller,
-                                        Operation.METADATA,
-                                        "tag values " + field.text() + ' ' + filter.text()),
-                                new TagValuesTask(
-                                        field,
-                                        filter,
-                                        limit,
-                                        api.limits(caller).maxBytesPerTagValues(),
-                                        window.startNanos(),
-                                        window.endNanos(),
-                                        parameters.usesIndex()),
-                                partial.from(message));
+        var task =
+                new TagValuesTask(
+                        field,
+                        filter,
+                        limit,
+                        api.limits(caller).maxBytesPerTagValues(),
+                        window.startNanos(),
+                        window.endNanos(),
+                        parameters.usesIndex());
+        String text = "tag values " + field.text() + ' ' + filter.text();
+        var query = api.query(caller, Operation.METADATA, text);
+        var answer = api.frontend().tagValues(query, task, partial.from(message));
         return new Reply<>(message.apply(answer), answer.work().unreadable());
     }
 

@@ -76,6 +76,7 @@ public final class JobPuller implements AutoCloseable {
         this.runner = runner;
         this.workers = workers;
         this.slots = settings.slots();
+        this.connection = new Connection(); // never opened; the connector replaces it
         this.connector =
                 Thread.ofVirtual().name("jobs-from-" + settings.frontend()).start(this::run);
     }
@@ -105,8 +106,7 @@ public final class JobPuller implements AutoCloseable {
 
     /** Whether the frontend has been heard of since the connection was made. */
     public boolean isConnected() {
-        Connection now = connection;
-        return now != null && now.isUp();
+        return connection.isUp();
     }
 
     /**
@@ -116,10 +116,7 @@ public final class JobPuller implements AutoCloseable {
      */
     public void resize(int count) {
         slots = count;
-        Connection now = connection;
-        if (now != null) {
-            now.resize(count);
-        }
+        connection.resize(count);
     }
 
     /**
@@ -128,10 +125,7 @@ public final class JobPuller implements AutoCloseable {
      */
     public void drain(Duration time) throws InterruptedException {
         closed = true;
-        Connection now = connection;
-        if (now != null) {
-            now.awaitLast(time);
-        }
+        connection.awaitLast(time);
         close();
     }
 
@@ -139,10 +133,7 @@ public final class JobPuller implements AutoCloseable {
     @Override
     public void close() throws InterruptedException {
         closed = true;
-        Connection now = connection;
-        if (now != null) {
-            now.leave();
-        }
+        connection.leave();
         connector.interrupt();
         connector.join();
     }

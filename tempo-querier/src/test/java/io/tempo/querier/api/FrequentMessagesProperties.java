@@ -62,7 +62,10 @@ final class FrequentMessagesProperties {
             Message message = fill(builder, random, 5);
             StringBuilder quick = new StringBuilder();
             assertThat(FrequentMessages.write(quick, message)).isTrue();
-            assertThat(quick.toString()).isEqualTo(ProtoJson.printByDescriptor(message));
+            // Frequent messages inside it are written quickly again, and have their own turn here.
+            StringBuilder general = new StringBuilder();
+            ProtoJson.anyMessage(general, message);
+            assertThat(quick.toString()).isEqualTo(general.toString());
         }
     }
 

@@ -14,19 +14,9 @@ record Change(Kind kind, String scope, String name, JsonNode before, JsonNode af
 
     /** What differs. */
     enum Kind {
-        FIELD("field"),
-        ATTRIBUTE("attribute"),
-        EVENT("event");
-
-        private final String word;
-
-        Kind(String word) {
-            this.word = word;
-        }
-
-        String word() {
-            return word;
-        }
+        FIELD,
+        ATTRIBUTE,
+        EVENT
     }
 
     String operation() {

@@ -9,6 +9,7 @@ import io.tempo.querier.api.diff.TraceTree.Node;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
@@ -158,7 +159,9 @@ public final class TraceComparison {
         for (Change change : match.changes()) {
             ObjectNode c = changes.addObject();
             c.put("op", change.operation());
-            ObjectNode target = c.putObject("target").put("type", change.kind().word());
+            ObjectNode target =
+                    c.putObject("target")
+                            .put("type", change.kind().name().toLowerCase(Locale.ROOT));
             switch (change.kind()) {
                 case FIELD, EVENT -> target.put("name", change.name());
                 case ATTRIBUTE -> target.put("scope", change.scope()).put("key", change.name());

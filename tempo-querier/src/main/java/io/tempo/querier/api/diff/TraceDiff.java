@@ -2,6 +2,7 @@ package io.tempo.querier.api.diff;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.google.common.graph.Traverser;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
@@ -22,30 +23,35 @@ import java.util.TreeSet;
  * Two traces side by side. Roots are matched, and then the children of matched spans: the first of
  * a service, name and kind with the first of the same, the second with the second. What has no
  * partner was removed or added, with all that is below it. Takes time linear in the number of
- * spans.
+ * spans. In the lists, parents come before their children.
+ *
+ * @param matches all pairs, those without any difference as well
+ * @param removed spans that only the base has
+ * @param added spans that only the other trace has
  */
-final class TraceDiff {
+record TraceDiff(
+        TraceTree base,
+        TraceTree compare,
+        List<Match> matches,
+        List<Node> removed,
+        List<Node> added) {
 
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
-
-    private final TraceTree base;
-    private final TraceTree compare;
-    private final List<Match> matches = new ArrayList<>();
-    private final List<Node> removed = new ArrayList<>();
-    private final List<Node> added = new ArrayList<>();
+    private static final Traverser<Node> TREE = Traverser.forTree(Node::children);
 
     /** Two spans in the same place, and how they differ. */
     record Match(Node base, Node compare, List<Change> changes) {}
 
     private record Siblings(List<Node> base, List<Node> compare) {}
 
-    private TraceDiff(TraceTree base, TraceTree compare) {
-        this.base = base;
-        this.compare = compare;
-    }
-
     static TraceDiff of(List<ResourceSpans> base, List<ResourceSpans> compare) {
-        TraceDiff diff = new TraceDiff(TraceTree.of(base), TraceTree.of(compare));
+        TraceDiff diff =
+                new TraceDiff(
+                        TraceTree.of(base),
+                        TraceTree.of(compare),
+                        new ArrayList<>(),
+                        new ArrayList<>(),
+                        new ArrayList<>());
         ArrayDeque<Siblings> open = new ArrayDeque<>();
         open.add(new Siblings(diff.base.roots(), diff.compare.roots()));
         while (!open.isEmpty()) {
@@ -63,7 +69,7 @@ final class TraceDiff {
             ArrayDeque<Node> alike = partners.get(node.signature());
             Node partner = alike == null ? null : alike.poll();
             if (partner == null) {
-                addAll(node, removed);
+                TREE.breadthFirst(node).forEach(removed::add);
             } else {
                 matches.add(new Match(node, partner, changes(node, partner)));
                 open.add(new Siblings(node.children(), partner.children()));
@@ -73,18 +79,8 @@ final class TraceDiff {
             ArrayDeque<Node> left = partners.get(node.signature());
             if (left.peek() == node) {
                 left.remove();
-                addAll(node, added);
+                TREE.breadthFirst(node).forEach(added::add);
             }
-        }
-    }
-
-    private static void addAll(Node top, List<Node> to) {
-        ArrayDeque<Node> open = new ArrayDeque<>();
-        open.add(top);
-        while (!open.isEmpty()) {
-            Node node = open.remove();
-            to.add(node);
-            open.addAll(node.children());
         }
     }
 
@@ -130,10 +126,11 @@ final class TraceDiff {
         if (before.equals(after)) {
             return;
         }
-        Map<String, JsonNode> old = byKey(before);
-        Map<String, JsonNode> now = byKey(after);
-        TreeSet<String> keys = new TreeSet<>(old.keySet());
-        keys.addAll(now.keySet());
+        JsonNode old = AttributeJson.of(before);
+        JsonNode now = AttributeJson.of(after);
+        TreeSet<String> keys = new TreeSet<>();
+        old.fieldNames().forEachRemaining(keys::add);
+        now.fieldNames().forEachRemaining(keys::add);
         for (String key : keys) {
             JsonNode was = old.get(key);
             JsonNode is = now.get(key);
@@ -141,14 +138,6 @@ final class TraceDiff {
                 changes.add(new Change(Change.Kind.ATTRIBUTE, scope, key, was, is));
             }
         }
-    }
-
-    private static Map<String, JsonNode> byKey(List<KeyValue> attributes) {
-        Map<String, JsonNode> values = new HashMap<>();
-        for (KeyValue attribute : attributes) {
-            values.put(attribute.getKey(), AttributeJson.of(attribute.getValue()));
-        }
-        return values;
     }
 
     /** Events are told apart by name only: how many there are of each. */
@@ -169,28 +158,5 @@ final class TraceDiff {
                                         count < 0 ? null : text));
                     }
                 });
-    }
-
-    TraceTree base() {
-        return base;
-    }
-
-    TraceTree compare() {
-        return compare;
-    }
-
-    /** All pairs, those without any difference as well; parents come before their children. */
-    List<Match> matches() {
-        return matches;
-    }
-
-    /** Spans that only the base has; parents come before their children. */
-    List<Node> removed() {
-        return removed;
-    }
-
-    /** Spans that only the other trace has; parents come before their children. */
-    List<Node> added() {
-        return added;
     }
 }

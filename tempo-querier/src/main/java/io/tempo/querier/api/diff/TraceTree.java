@@ -18,8 +18,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
-/** The spans of a trace under their parents, in order of time. Spans without a parent are roots. */
-final class TraceTree {
+/**
+ * The spans of a trace under their parents, in order of time.
+ *
+ * @param nodes all spans, by start
+ * @param roots spans without a parent here, by start
+ */
+record TraceTree(List<Node> nodes, List<Node> roots) {
 
     private static final Comparator<Node> BY_START =
             Comparator.comparing(
@@ -30,9 +35,6 @@ final class TraceTree {
 
     /** Longest path of a parent that its children's begin with. */
     private static final int MAX_PATH = 1_000;
-
-    private final List<Node> nodes = new ArrayList<>();
-    private final List<Node> roots = new ArrayList<>();
 
     /** A span in its place. */
     static final class Node {
@@ -100,10 +102,8 @@ final class TraceTree {
     /** What makes two spans the same operation. */
     record Signature(String service, String name, int kind) {}
 
-    private TraceTree() {}
-
     static TraceTree of(List<ResourceSpans> trace) {
-        TraceTree tree = new TraceTree();
+        TraceTree tree = new TraceTree(new ArrayList<>(), new ArrayList<>());
         for (ResourceSpans resource : trace) {
             for (ScopeSpans scope : resource.getScopeSpansList()) {
                 for (Span span : scope.getSpansList()) {
@@ -152,16 +152,6 @@ final class TraceTree {
                 open.add(node.children);
             }
         }
-    }
-
-    /** All spans, by start. */
-    List<Node> nodes() {
-        return nodes;
-    }
-
-    /** Spans without a parent here, by start. */
-    List<Node> roots() {
-        return roots;
     }
 
     long durationNanos() {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.common.collect.Maps;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -98,19 +99,13 @@ public final class AnswerLimit {
         }
         note("fields of ", name, object.size() - keys.size());
         object.retain(keys);
-        keys.sort(Comparator.comparing(sizes(object, keys)::get));
+        keys.sort(Comparator.comparing(Maps.toMap(keys, key -> sizeOf(object.get(key)))::get));
         for (int i = 0; i < keys.size(); i++) {
             JsonNode value = fit(object.get(keys.get(i)), keys.get(i), left / (keys.size() - i));
             object.set(keys.get(i), value);
             left -= sizeOf(value);
         }
         return object;
-    }
-
-    private static Map<String, Integer> sizes(ObjectNode object, List<String> keys) {
-        Map<String, Integer> sizes = new LinkedHashMap<>();
-        keys.forEach(key -> sizes.put(key, sizeOf(object.get(key))));
-        return sizes;
     }
 
     private ArrayNode fitEntries(ArrayNode list, String name, int room) {

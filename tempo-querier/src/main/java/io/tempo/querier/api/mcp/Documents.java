@@ -1,7 +1,8 @@
 package io.tempo.querier.api.mcp;
 
+import com.google.common.io.Resources;
+
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -44,15 +45,13 @@ public final class Documents {
 
     private static Document read(String folder, String name, String title) {
         String file = folder + '-' + name + ".md";
-        try (InputStream in = Documents.class.getResourceAsStream(file)) {
-            if (in == null) {
-                throw new IllegalStateException("the jar has no " + file);
-            }
+        try {
             return new Document(
                     "docs://" + folder + '/' + name,
                     folder + '-' + name,
                     title,
-                    new String(in.readAllBytes(), StandardCharsets.UTF_8));
+                    Resources.toString(
+                            Resources.getResource(Documents.class, file), StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

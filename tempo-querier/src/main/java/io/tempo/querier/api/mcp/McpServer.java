@@ -94,13 +94,13 @@ public final class McpServer<C> {
                 return new Answer(202, false, Optional.empty());
             }
             if (method.equals("initialize")) {
-                return new Answer(200, true, Optional.of(success(id, initialize(params))));
+                return new Answer(200, true, envelope(id, "result", initialize(params)));
             }
             stateless = StatelessRevision.isUsed(method, params, headers);
             if (stateless) {
                 Optional<RpcException> malformed = StatelessRevision.missingMeta(params);
                 if (malformed.isPresent()) {
-                    return new Answer(400, false, Optional.of(failure(id, malformed.get())));
+                    return new Answer(400, false, envelope(id, "error", malformed.get().toJson()));
                 }
                 StatelessRevision.check(method, params, headers);
             }
@@ -108,12 +108,11 @@ public final class McpServer<C> {
             if (stateless) {
                 StatelessRevision.complete(method, result, serverInfo());
             }
-            return new Answer(200, false, Optional.of(success(id, result)));
+            return new Answer(200, false, envelope(id, "result", result));
         } catch (RpcException e) {
-            return new Answer(
-                    stateless ? StatelessRevision.status(e) : 200,
-                    false,
-                    Optional.of(failure(id, stateless ? StatelessRevision.recoded(e) : e)));
+            RpcException error = stateless ? StatelessRevision.recoded(e) : e;
+            int status = stateless ? StatelessRevision.status(e) : 200;
+            return new Answer(status, false, envelope(id, "error", error.toJson()));
         }
     }
 
@@ -144,11 +143,8 @@ public final class McpServer<C> {
             case "tools/call" -> callTool(params, caller);
             case "resources/list" -> listDocuments();
             case "resources/read" -> readDocument(params);
-            case "resources/templates/list" -> {
-                ObjectNode none = NODES.objectNode();
-                none.putArray("resourceTemplates");
-                yield none;
-            }
+            case "resources/templates/list" ->
+                    NODES.objectNode().set("resourceTemplates", NODES.arrayNode());
             default ->
                     throw new RpcException(
                             RpcException.UNKNOWN_METHOD, "there is no method " + quoted(method));
@@ -195,8 +191,7 @@ public final class McpServer<C> {
                 property.put("type", "string");
                 property.put("description", argument.description());
                 if (!argument.choices().isEmpty()) {
-                    ArrayNode choices = property.putArray("enum");
-                    argument.choices().forEach(choices::add);
+                    argument.choices().forEach(property.putArray("enum")::add);
                 }
                 if (argument.required()) {
                     required.add(argument.name());
@@ -219,15 +214,12 @@ public final class McpServer<C> {
                     RpcException.INVALID_PARAMS,
                     "there is no tool " + quoted(name) + ": expected one of " + tools.keySet());
         }
-        Map<String, String> arguments;
         try {
-            arguments = arguments(tool, params.path("arguments"));
+            return content(tool.action().run(arguments(tool, params.path("arguments")), caller));
         } catch (RpcException e) {
-            // Clients show a result to the model, which can correct the mistake, but throw an error.
+            // Clients show a result to the model, which can correct the mistake, but throw an
+            // error.
             return error(e.getMessage());
-        }
-        try {
-            return content(tool.action().run(arguments, caller));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return error(messages.apply(e));
@@ -334,18 +326,10 @@ public final class McpServer<C> {
 
     // ---- envelopes ----
 
-    private static String success(JsonNode id, JsonNode result) {
+    private static Optional<String> envelope(JsonNode id, String field, JsonNode value) {
         ObjectNode answer = NODES.objectNode().put("jsonrpc", "2.0");
         answer.set("id", id);
-        answer.set("result", result);
-        return answer.toString();
-    }
-
-    private static String failure(JsonNode id, RpcException e) {
-        ObjectNode answer = NODES.objectNode().put("jsonrpc", "2.0");
-        answer.set("id", id);
-        answer.set("error", e.toJson());
-        return answer.toString();
+        return Optional.of(answer.set(field, value).toString());
     }
 
     private static String quoted(String text) {
