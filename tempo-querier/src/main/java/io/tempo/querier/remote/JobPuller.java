@@ -11,6 +11,7 @@ import io.tempo.core.jobs.JobsGrpc;
 import io.tempo.core.jobs.QuerierHello;
 import io.tempo.core.jobs.QuerierMessage;
 import io.tempo.core.jobs.QuerierSlots;
+import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobRunner;
@@ -75,6 +76,7 @@ public final class JobPuller implements AutoCloseable {
         this.runner = runner;
         this.workers = workers;
         this.slots = settings.slots();
+        this.connection = new Connection(); // never opened; the connector replaces it
         this.connector =
                 Thread.ofVirtual().name("jobs-from-" + settings.frontend()).start(this::run);
     }
@@ -104,8 +106,7 @@ public final class JobPuller implements AutoCloseable {
 
     /** Whether the frontend has been heard of since the connection was made. */
     public boolean isConnected() {
-        Connection now = connection;
-        return now != null && now.isUp();
+        return connection.isUp();
     }
 
     /**
@@ -115,10 +116,7 @@ public final class JobPuller implements AutoCloseable {
      */
     public void resize(int count) {
         slots = count;
-        Connection now = connection;
-        if (now != null) {
-            now.resize(count);
-        }
+        connection.resize(count);
     }
 
     /**
@@ -127,10 +125,7 @@ public final class JobPuller implements AutoCloseable {
      */
     public void drain(Duration time) throws InterruptedException {
         closed = true;
-        Connection now = connection;
-        if (now != null) {
-            now.awaitLast(time);
-        }
+        connection.awaitLast(time);
         close();
     }
 
@@ -138,10 +133,7 @@ public final class JobPuller implements AutoCloseable {
     @Override
     public void close() throws InterruptedException {
         closed = true;
-        Connection now = connection;
-        if (now != null) {
-            now.leave();
-        }
+        connection.leave();
         connector.interrupt();
         connector.join();
     }
@@ -244,11 +236,11 @@ public final class JobPuller implements AutoCloseable {
         }
 
         private void start(JobGiven given) {
-            Running job = new Running(given.getId(), given.getFloorNanos());
+            Running job = new Running(given, maxMessageBytes - ENVELOPE_BYTES);
             synchronized (this) {
                 running.put(given.getId(), job);
             }
-            workers.execute(() -> perform(given, job));
+            workers.execute(() -> perform(job));
         }
 
         private synchronized void cancel(long id) {
@@ -264,23 +256,21 @@ public final class JobPuller implements AutoCloseable {
             return running.values().stream().filter(job -> !job.cancelled).count();
         }
 
-        private void perform(JobGiven given, Running job) {
-            JobExecution execution = new JobExecution(maxMessageBytes - ENVELOPE_BYTES);
-            JobExecution.Outcome outcome = execution.run(given.getJob(), job, runner::run);
+        private void perform(Running job) {
+            long id = job.given.getId();
+            RecentJobOutcome.Builder outcome =
+                    new JobExecution(job.maxAnswerBytes).run(job.given.getJob(), job, runner::run);
             QuerierMessage message =
-                    switch (outcome) {
-                        case JobExecution.Outcome.Done done ->
-                                QuerierMessage.newBuilder()
-                                        .setDone(done.message().setId(given.getId()))
-                                        .build();
-                        case JobExecution.Outcome.Failed failed ->
-                                QuerierMessage.newBuilder()
-                                        .setFailed(failed.message().setId(given.getId()))
-                                        .build();
-                    };
+                    outcome.hasDone()
+                            ? QuerierMessage.newBuilder()
+                                    .setDone(outcome.getDoneBuilder().setId(id))
+                                    .build()
+                            : QuerierMessage.newBuilder()
+                                    .setFailed(outcome.getFailedBuilder().setId(id))
+                                    .build();
             synchronized (this) {
                 // For cancelled jobs as well: the frontend has no other job instead before that.
-                if (running.remove(given.getId()) != null) {
+                if (running.remove(id) != null) {
                     send(message);
                 }
                 notifyAll();
@@ -320,13 +310,13 @@ public final class JobPuller implements AutoCloseable {
 
     /** A job under way. */
     private static final class Running implements JobControl {
-        private final long id;
-        private final long floorNanos;
+        private final JobGiven given;
+        private final int maxAnswerBytes;
         private volatile boolean cancelled;
 
-        Running(long id, long floorNanos) {
-            this.id = id;
-            this.floorNanos = floorNanos;
+        Running(JobGiven given, int maxAnswerBytes) {
+            this.given = given;
+            this.maxAnswerBytes = maxAnswerBytes;
         }
 
         @Override
@@ -336,17 +326,17 @@ public final class JobPuller implements AutoCloseable {
 
         @Override
         public long floorNanos() {
-            return floorNanos;
+            return given.getFloorNanos();
         }
 
         @Override
         public long sequence() {
-            return id;
+            return given.getId();
         }
 
         @Override
-        public String toString() {
-            return "job " + id;
+        public long maxAnswerBytes() {
+            return maxAnswerBytes;
         }
     }
 }
