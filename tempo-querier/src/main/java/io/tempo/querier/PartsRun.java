@@ -17,7 +17,6 @@ import io.tempo.core.split.SplitFinder;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
 
@@ -193,13 +192,6 @@ final class PartsRun {
     }
 
     private JobResult result(Answer answer) {
-        return new JobResult(
-                answer,
-                JobWork.of(
-                        new SearchStats(),
-                        0,
-                        System.nanoTime() - began,
-                        unreadable.problems(),
-                        unreadable.gone()));
+        return new JobResult(answer, unreadable.work(new SearchStats(), 0, began));
     }
 }

@@ -2,6 +2,7 @@ package io.tempo.querier;
 
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.JobWork;
 
 import org.slf4j.Logger;
@@ -10,6 +11,7 @@ import org.slf4j.LoggerFactory;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
@@ -43,13 +45,16 @@ final class ReadErrors {
         gone.addAll(other.gone());
     }
 
-    /** One message per error. */
-    List<String> problems() {
-        return problems;
-    }
-
-    /** Blocks that lacked an object. */
-    List<UUID> gone() {
-        return List.copyOf(gone);
+    /** The work of a job that began at a {@link System#nanoTime}, with these errors. */
+    synchronized JobWork work(SearchStats stats, int rowGroups, long beganNanos) {
+        return new JobWork(
+                stats.inspectedTraces(),
+                stats.inspectedSpans(),
+                stats.inspectedBytes(),
+                rowGroups,
+                System.nanoTime() - beganNanos,
+                problems,
+                List.copyOf(gone),
+                Map.of());
     }
 }

@@ -27,6 +27,7 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.TableVisitor;
 import io.tempo.querier.job.Task;
 
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
@@ -110,18 +111,14 @@ final class ScanPlanner {
         if (task instanceof SearchTask
                 || task instanceof CensusTask
                 || (task instanceof SeriesTask series && !series.plan().needsWholeTables())) {
-            List<Probe> probes =
-                    IntStream.range(0, filters.size())
-                            .boxed()
-                            .flatMap(
-                                    i ->
-                                            flatFilters
-                                                    .get(i)
-                                                    .flatMap(open)
-                                                    .map(scan -> new Probe(i, scan))
-                                                    .stream())
-                            .sorted(Comparator.comparingDouble(probe -> probe.scan.expectedRows()))
-                            .toList();
+            List<Probe> probes = new ArrayList<>();
+            for (int i = 0; i < filters.size(); i++) {
+                Optional<FlatScan> scan = flatFilters.get(i).flatMap(open);
+                if (scan.isPresent()) {
+                    probes.add(new Probe(i, scan.get()));
+                }
+            }
+            probes.sort(Comparator.comparingDouble(probe -> probe.scan.expectedRows()));
             BitSet possible = new BitSet();
             possible.set(0, table.traceCount());
             Optional<Plan> few =
@@ -220,18 +217,13 @@ final class ScanPlanner {
     private Optional<Few> byAttribute(List<Probe> probes, TraceTable table, BitSet possible) {
         for (Probe probe : probes) {
             for (FieldExpression condition : SpanRelations.conditions(filters.get(probe.filter))) {
-                if (condition
-                                instanceof
-                                FieldExpression.BinaryOperation(
-                                        Operator operator,
-                                        FieldExpression.Attribute field,
-                                        FieldExpression value,
-                                        _)
-                        && operator == Operator.EQUAL
+                if (condition instanceof FieldExpression.BinaryOperation test
+                        && test.left() instanceof FieldExpression.Attribute field
+                        && test.operator() == Operator.EQUAL
                         && probe.scan.substitutes().containsAll(PlanColumns.of(field))) {
                     job.begin(Purpose.SCAN, 0);
                     BitSet traces =
-                            withText(field, value, table)
+                            withText(field, test.right(), table)
                                     .orElseGet(() -> passing(condition, table));
                     partTests.addFilter(probe.filter, table, traces);
                     possible.and(traces);

@@ -22,7 +22,6 @@ import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.TableVisitor;
@@ -432,12 +431,7 @@ return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
     private JobResult result() {
         return new JobResult(
                 partTests.addTo(visitor.answer()),
-                JobWork.of(
-                        stats,
-                        tables,
-                        System.nanoTime() - began,
-                        unreadable.problems(),
-                        unreadable.gone())
+                unreadable.work(stats, tables, began)
                         .plusSteps(steps),
                 starts);
     }

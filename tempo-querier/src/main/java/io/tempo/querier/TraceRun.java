@@ -16,7 +16,6 @@ import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceOutline;
@@ -164,12 +163,7 @@ final class TraceRun {
                 };
         return new JobResult(
                 answer,
-                JobWork.of(
-                        new SearchStats(),
-                        0,
-                        System.nanoTime() - began,
-                        unreadable.problems(),
-                        unreadable.gone()));
+                unreadable.work(new SearchStats(), 0, began));
     }
 
     /**

@@ -42,29 +42,20 @@ final class ChainLookup {
         parts.forEach(part -> chains.add(part.with(TraceIds.NONE), part.traces()));
         for (var lookups = chains.next(); !lookups.isEmpty(); lookups = chains.next()) {
             List<PlannedJob> jobs = new ArrayList<>();
-            lookups.forEach(
-                    (place, traces) ->
-                            jobs.add(
-                                    JoinPlanner.jobOn(
-                                            Task.FindSplit.PARTS,
-                                            List.of(place.with(traces)),
-                                            place.times())));
+            for (PlaceShare place : lookups.keySet()) {
+                List<PlaceShare> asked = List.of(place.with(lookups.get(place)));
+                jobs.add(JoinPlanner.jobOn(Task.FindSplit.PARTS, asked, place.times()));
+            }
             session.runInOrder(
                     jobs,
                     (job, result) -> {
                         PlaceShare asked = ((Scope.Shares) job.job().scope()).shares().getFirst();
-                        TraceIds traces =
-                                TraceIds.union(Task.FindSplit.PARTS.answerOf(result).byPlace());
-                        chains.add(asked.with(TraceIds.NONE), traces);
+                        List<TraceIds> traces = Task.FindSplit.PARTS.answerOf(result).byPlace();
+                        chains.add(asked.with(TraceIds.NONE), TraceIds.union(traces));
                     });
         }
-        chains.parts()
-                .forEach(
-                        (place, traces) -> {
-                            if (!searched.contains(place.key())) {
-                                found.add(place.with(traces));
-                            }
-                        });
+        chains.parts().forEach((place, traces) -> found.add(place.with(traces)));
+        found.removeIf(part -> searched.contains(part.key()));
         return found;
     }
 }

@@ -119,22 +119,8 @@ final class JobPlanner {
                 continue;
             }
             switch (part) {
-                case LivePart live ->
-                        jobs.add(
-                                new PlannedJob(
-                                        new Job(tenant, task, new Scope.Live(live)),
-                                        live.blockId().toString(),
-                                        0,
-                                        live.startNanos(),
-                                        live.endNanos(),
-                                        0));
-                case BlockPart block ->
-                        add(
-                                tenant,
-                                block.meta(),
-                                block.rowGroupCount(),
-                                (from, to) -> new Scope.LocalBlock(block, from, to));
-            }
+   case LivePart live -> add(tenant, live);
+   case BlockPart block -> add(tenant, block.meta(), block.rowGroupCount(), (from, to) -> new Scope.LocalBlock(block, from, to)); }
         }
         for (Scope.Partitions partitions : sources.partitions()) {
             // Whatever the window is: spans may come late, so nobody but a live-store knows.
@@ -158,7 +144,13 @@ final class JobPlanner {
         addWhole(tenant, whole);
     }
 
-    /** Jobs on blocks that are not cut. Those that share one are neighbours in time. */
+    private void add(TenantId tenant, LivePart live) {
+   Job job = new Job(tenant, task, new Scope.Live(live));
+   String place = live.blockId().toString();
+   jobs.add(new PlannedJob(job, place, 0, live.startNanos(), live.endNanos(), 0));
+ }
+
+ /** Jobs on blocks that are not cut. Those that share one are neighbours in time. */
     private void addWhole(TenantId tenant, List<BlockMeta> blocks) {
         blocks.sort(
                 Comparator.comparingLong(BlockMeta::endNanos)
@@ -205,16 +197,8 @@ final class JobPlanner {
 
     private PlannedJob jobOn(TenantId tenant, List<BlockMeta> blocks, long bytes) {
         BlockMeta newest = blocks.getFirst();
-        if (blocks.size() == 1) {
-            return new PlannedJob(
-                    new Job(tenant, task, new Scope.StoredBlock(newest, 0, 1)),
-                    newest.blockId().toString(),
-                    0,
-                    newest.startNanos(),
-                    newest.startsByNanos(),
-                    bytes);
-        }
-        long start = Long.MAX_VALUE;
+        if (blocks.size() == 1) { return PlannedJob.of(new Job(tenant, task, new Scope.StoredBlock(newest, 0, 1)), 0, bytes); }
+ long start = Long.MAX_VALUE;
         long end = Long.MIN_VALUE;
         for (BlockMeta meta : blocks) {
             start = Math.min(start, meta.startNanos());
@@ -238,14 +222,8 @@ final class JobPlanner {
         int step = Math.clamp(targetBytes / bytesPerRowGroup, 1, mostRowGroups);
         for (int from = 0; from < rowGroups; from += step) {
             int to = Math.min(rowGroups, from + step);
-            jobs.add(
-                    new PlannedJob(
-                            new Job(tenant, task, scope.of(from, to)),
-                            meta.blockId().toString(),
-                            from,
-                            meta.startNanos(),
-                            meta.startsByNanos(),
-                            bytesPerRowGroup * (to - from)));
+            Job job = new Job(tenant, task, scope.of(from, to));
+jobs.add(PlannedJob.of(job, from, bytesPerRowGroup * (to - from)));
         }
     }
 }

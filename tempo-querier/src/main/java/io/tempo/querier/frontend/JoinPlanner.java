@@ -56,17 +56,10 @@ final class JoinPlanner {
     private JoinPlanner(Task.OfTables<?> task, Collection<PlaceShare> shares, int tracesPerJob) {
         this.task = task;
         this.tracesPerJob = tracesPerJob;
-        this.places =
-                shares.stream()
-                        .filter(share -> !share.traces().isEmpty())
-                        .sorted(
-                                Comparator.comparingLong((PlaceShare share) -> share.times().min())
-                                        .thenComparing(
-                                                share ->
-                                                        share.stored()
-                                                                .map(BlockMeta::blockId)
-                                                                .toString()))
-                        .toList();
+        Comparator<PlaceShare> order =
+                Comparator.comparingLong((PlaceShare share) -> share.times().min())
+                        .thenComparing(share -> share.stored().map(BlockMeta::blockId).toString());
+        this.places = shares.stream().filter(one -> !one.traces().isEmpty()).sorted(order).toList();
     }
 
     /** The jobs for the traces of some shares, of which each place has one; newest first. */

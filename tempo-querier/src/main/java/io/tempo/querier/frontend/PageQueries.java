@@ -1,10 +1,14 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.collect.LinkedListMultimap;
+import com.google.common.collect.ListMultimap;
+
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.census.Census;
 import io.tempo.core.census.StratumMember;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.SearchRequest;
@@ -30,7 +34,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
@@ -51,6 +54,8 @@ public final class PageQueries {
      * Few enough that each block keeps the traces that it gives a job; see {@code SampledPlace}.
      */
     private static final int FEW_TRACES_PER_JOB = 64;
+
+    private static final long SECOND = 1_000_000_000;
 
     private final QuerySession session;
     private final TraceLookup lookup;
@@ -107,28 +112,18 @@ public final class PageQueries {
 
     private Census census(CensusTask task, List<PlannedJob> jobs) throws InterruptedException {
         Census all = new Census(task.plan());
-        session.run(
-                jobs,
-                new Merger() {
-                    @Override
-                    public void merge(PlannedJob job, JobResult result) {
-                        all.add(task.answerOf(result).census());
-                    }
-
-                    @Override
-                    public long memoryBytes() {
-                        return all.memoryBytes();
-                    }
-                },
-                session.config().metrics().concurrentJobs(),
-                _ -> {});
+        Merger merger =
+                Merger.of(
+                        (_, result) -> {
+                            all.add(task.answerOf(result).census());
+                            session.hold(all.memoryBytes());
+                        });
+        session.run(task, jobs, merger, _ -> {});
         return all;
     }
 
     private List<PlannedJob> scansAndJoins(CensusTask task) throws InterruptedException {
-        List<PlannedJob> scans =
-                session.newestFirst(
-                        task, session.select(task), session.config().metrics().targetBytesPerJob());
+        List<PlannedJob> scans = session.scans(task);
         SplitTraces split = new SplitTraces(session, task);
         split.findAll();
         return Stream.concat(split.joins().stream(), scans.stream().flatMap(split::without))
@@ -137,20 +132,17 @@ public final class PageQueries {
 
     /** An index has one census for all row groups of its block. */
     private List<PlannedJob> oneJobForEachPlace(CensusTask task) throws InterruptedException {
-        return within(new Bounds(task.startNanos(), task.endNanos())).stream()
-                .map(
-                        share ->
-                                new PlannedJob(
-                                        new Job(share.tenant(), task, share.place()),
-                                        share.place() instanceof Scope.Partitions some
-                                                ? some.name()
-                                                : share.key().toString(),
-                                        0,
-                                        share.times().min(),
-                                        share.times().max(),
-                                        0))
-                .sorted(PlannedJob.NEWEST_FIRST)
-                .toList();
+        List<PlannedJob> jobs = new ArrayList<>();
+        for (PlaceShare one : within(new Bounds(task.startNanos(), task.endNanos()))) {
+            String name =
+                    one.place() instanceof Scope.Partitions some
+                            ? some.name()
+                            : one.key().toString();
+            Job job = new Job(one.tenant(), task, one.place());
+            jobs.add(new PlannedJob(job, name, 0, one.times().min(), one.times().max(), 0));
+        }
+        jobs.sort(PlannedJob.NEWEST_FIRST);
+        return jobs;
     }
 
     /**
@@ -173,28 +165,19 @@ public final class PageQueries {
                         overflown.add(job.with(task));
                         return;
                     }
-                    found.stream()
-                            .filter(
-                                    match ->
-                                            window.overlaps(
-                                                    match.startNanos(), match.durationNanos()))
-                            .forEach(match -> top.add(TraceMatch.at(TracePosition.of(match))));
+                    for (TraceMatch match : found) {
+                        if (window.overlaps(match.startNanos(), match.durationNanos())) {
+                            top.add(TraceMatch.at(TracePosition.of(match)));
+                        }
+                    }
                 };
         // The result for a whole block serves both sides of a comparison, and later pages.
-        session.runInOrder(
-                session
-                        .newestFirst(
-                                task,
-                                session.select(task),
-                                session.config().search().targetBytesPerJob())
-                        .stream()
-                        .map(
-                                job ->
-                                        task.isCacheable() && job.job().scope().block().isPresent()
-                                                ? job.with(ofAnyTime)
-                                                : job)
-                        .toList(),
-                merge);
+        List<PlannedJob> jobs = new ArrayList<>(session.scans(task));
+        if (task.isCacheable()) {
+            jobs.replaceAll(
+                    job -> job.job().scope().block().isPresent() ? job.with(ofAnyTime) : job);
+        }
+        session.runInOrder(jobs, merge);
         session.runInOrder(List.copyOf(overflown), merge);
         return top.results().stream().map(TracePosition::of).toList();
     }
@@ -205,11 +188,8 @@ public final class PageQueries {
             throws InterruptedException {
         TopTraces top =
                 new TopTraces(task.order(), task.limits().traces(), () -> 0, Long.MAX_VALUE);
-        session.run(
-                joins(task, traces, copies),
-                new SearchMerger(task, top, session.sources()),
-                session.config().search().concurrentJobs(),
-                _ -> {});
+        Merger merger = new SearchMerger(task, top, session.sources());
+        session.run(task, joins(task, traces, copies), merger, _ -> {});
         return top.results();
     }
 
@@ -229,47 +209,27 @@ public final class PageQueries {
         TraceIds all = TraceIds.of(seconds.keySet());
         LongSummaryStatistics times =
                 traces.stream().mapToLong(StratumMember::second).summaryStatistics();
-        int tracesPerJob =
-                copies == TraceSubset.Copies.FIRST && all.size() <= FEW_TRACES
-                        ? FEW_TRACES_PER_JOB
-                        : JoinPlanner.TRACES_PER_JOB;
-        List<PlannedJob> jobs = new ArrayList<>();
-        for (Sources sources : session.sources()) {
-            List<PlaceShare> shares =
-                    places().stream()
-                            .filter(
-                                    place ->
-                                            place.tenant().equals(sources.tenant())
-                                                    && isNear(
-                                                            place, times.getMin(), times.getMax()))
-                            .map(
-                                    place ->
-                                            place.with(
-                                                    isNear(place, times.getMin(), times.getMin())
-                                                                    && isNear(
-                                                                            place,
-                                                                            times.getMax(),
-                                                                            times.getMax())
-                                                            ? all
-                                                            : all.filter(
-                                                                    id ->
-                                                                            isNear(
-                                                                                    place,
-                                                                                    seconds.get(id),
-                                                                                    seconds.get(
-                                                                                            id)))))
-                            .toList();
-            JoinPlanner.plan(task, shares, tracesPerJob)
-                    .forEach(job -> jobs.add(job.with(TraceSubset.ALL.from(copies))));
+        long first = times.getMin();
+        long last = times.getMax();
+        ListMultimap<TenantId, PlaceShare> shares = LinkedListMultimap.create();
+        for (PlaceShare place : places()) {
+            if (isNear(place, first, first) && isNear(place, last, last)) {
+                shares.put(place.tenant(), place.with(all));
+            } else if (isNear(place, first, last)) {
+                TraceIds near = all.filter(id -> isNear(place, seconds.get(id), seconds.get(id)));
+                shares.put(place.tenant(), place.with(near));
+            }
         }
-        return jobs;
+        boolean areFew = copies == TraceSubset.Copies.FIRST && all.size() <= FEW_TRACES;
+        int tracesPerJob = areFew ? FEW_TRACES_PER_JOB : JoinPlanner.TRACES_PER_JOB;
+        return shares.asMap().values().stream()
+                .flatMap(ofTenant -> JoinPlanner.plan(task, ofTenant, tracesPerJob).stream())
+                .map(job -> job.with(TraceSubset.ALL.from(copies)))
+                .toList();
     }
 
     private static boolean isNear(PlaceShare place, long fromSecond, long toSecond) {
-        return Place.areNear(
-                place.times(),
-                new Bounds(
-                        TimeUnit.SECONDS.toNanos(fromSecond), TimeUnit.SECONDS.toNanos(toSecond)));
+        return Place.areNear(place.times(), new Bounds(fromSecond * SECOND, toSecond * SECOND));
     }
 
     /** The series of a metrics query. */

@@ -16,10 +16,12 @@ import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.index.IndexReads;
+import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
@@ -191,14 +193,13 @@ final class QuerySession implements AutoCloseable {
     }
 
     /** The jobs that indexes have left, in the order that they have without indexes. */
-    List<PlannedJob> jobs(Task.OfTables<?> task, BlockSelection selection, long targetBytes) {
+    List<PlannedJob> jobs(Task.OfTables<?> task, BlockSelection selection) {
         query.explanation().indexed(selection.use());
         return JobPlanner.plan(
                         sources,
                         task,
                         selection::isScanned,
-                        services.cache::blocksOfResult,
-                        targetBytes,
+                        services.cache::blocksOfResult, targetBytes(task),
                         services.queue.scanSlots())
                 .stream()
                 .flatMap(job -> selection.cut(job).stream())
@@ -214,18 +215,40 @@ final class QuerySession implements AutoCloseable {
                     JobPlanner.plan(
                             List.of(arrivals.places()),
                             task.among(arrivals.traces()),
-                            config().search().targetBytesPerJob(),
-                            services.queue.scanSlots()));
+                            targetBytes(task), services.queue.scanSlots()));
         }
         return jobs;
     }
 
     /** The same jobs by the true times of their data, newest first. */
-    List<PlannedJob> newestFirst(Task.OfTables<?> task, BlockSelection selection, long targetBytes) {
-        return jobs(task, selection, targetBytes).stream()
+    List<PlannedJob> newestFirst(Task.OfTables<?> task, BlockSelection selection) {
+        return jobs(task, selection).stream()
                 .map(selection::withTrueEnd)
                 .sorted(PlannedJob.NEWEST_FIRST)
                 .toList();
+    }
+
+    /** Likewise, for all that the indexes do not exclude. */
+    List<PlannedJob> scans(Task.OfTables<?> task) throws InterruptedException {
+        return newestFirst(task, select(task));
+    }
+
+    private long targetBytes(Task<?> task) {
+        return counts(task)
+                ? config().metrics().targetBytesPerJob()
+                : config().search().targetBytesPerJob();
+    }
+
+    private static boolean counts(Task<?> task) {
+        return task instanceof SeriesTask || task instanceof CensusTask;
+    }
+
+    /** Runs as many jobs at a time as is configured for the kind of their task. */
+    void run(Task<?> task, List<PlannedJob> jobs, Merger merger, Consumer<QueryRun> progressed)
+            throws InterruptedException {
+        int concurrency =
+                counts(task) ? config().metrics().concurrentJobs() : config().search().concurrentJobs();
+        run(jobs, merger, concurrency, progressed);
     }
 
     /**

@@ -116,12 +116,7 @@ final class SearchRun {
         List<PlannedJob> scans =
                 task.since() != 0
                         ? session.arrivals(task)
-                        : DeferredMatches.allowedIn(
-                                session.newestFirst(
-                                        task,
-                                        session.select(task),
-                                        session.config().search().targetBytesPerJob()),
-                                task);
+                        : DeferredMatches.allowedIn(session.scans(task), task);
         if (scansParts) {
             Optional<Condition> exact =
                     task.partFilters().stream()
@@ -207,11 +202,7 @@ final class SearchRun {
 
     private void runJobs(List<PlannedJob> jobs, SearchMerger merger, TopTraces streamed)
             throws InterruptedException {
-        session.run(
-                jobs,
-                merger,
-                session.config().search().concurrentJobs(),
-                _ -> partial.changed(() -> soFar(streamed)));
+        session.run(asked, jobs, merger, _ -> partial.changed(() -> soFar(streamed)));
     }
 
     private SearchAnswer soFar(TopTraces streamed) {

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /** Adds up the series of a metrics query, in order, since sums of floats depend on it. */
@@ -46,9 +47,7 @@ final class SeriesMerger implements Merger {
         Predicate<BlockMeta> answered = addRollups(selection);
         selection.exclude(task.condition());
         List<PlannedJob> scans = new ArrayList<>();
-        for (PlannedJob job :
-                session.newestFirst(
-                        task, selection, session.config().metrics().targetBytesPerJob())) {
+        for (PlannedJob job : session.newestFirst(task, selection)) {
             if (job.job().scope().block().filter(answered).isPresent()) {
                 session.query().explanation().skipped(job, "its rollup answered");
             } else {
@@ -56,18 +55,11 @@ final class SeriesMerger implements Merger {
             }
         }
         boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
+        ToIntFunction<QueryRun> complete =
+                run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
+        List<PlannedJob> jobs = task.needsWholeTraces() ? withJoins(scans, answered) : scans;
         session.run(
-                task.needsWholeTraces() ? withJoins(scans, answered) : scans,
-                this,
-                session.config().metrics().concurrentJobs(),
-                run ->
-                        partial.changed(
-                                () ->
-                                        finish(
-                                                firstIntervalAfter(
-                                                        mayRepeat
-                                                                ? Long.MAX_VALUE
-                                                                : run.completeFromNanos()))));
+                task, jobs, this, run -> partial.changed(() -> finish(complete.applyAsInt(run))));
         if (mayRepeat && all.rareSides() != 0) {
             session.ranAgain("the sample had too few traces of one side");
             task = new SeriesTask(task.query(), task.plan().request(), all.rareSides());
@@ -79,7 +71,7 @@ final class SeriesMerger implements Merger {
 
     /** The series of the traces that some jobs have. */
     MetricsAnswer answer(List<PlannedJob> jobs) throws InterruptedException {
-        session.run(jobs, this, session.config().metrics().concurrentJobs(), _ -> {});
+        session.run(task, jobs, this, _ -> {});
         return finish(0);
     }
 

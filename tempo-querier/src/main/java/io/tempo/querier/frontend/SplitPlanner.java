@@ -107,27 +107,18 @@ final class SplitPlanner {
         long end = endNanos();
         if (task.usesIndex()) {
             List<BlockMeta> stretched =
-                    where(
-                                    place ->
-                                            Place.isStretched(place.times())
-                                                    && Place.areNear(place.times(), window()))
-                            .stream()
+                    places.stream()
+                            .filter(place -> Place.isStretched(place.times()))
+                            .filter(place -> Place.areNear(place.times(), window()))
                             .flatMap(place -> place.stored().stream())
                             .toList();
-            long reach = Place.REACH.toNanos();
-            hasTracesNearWindow =
-                    session.selector()
-                            .mayOverlap(
-                                    stretched,
-                                    Math.max(0, task.startNanos() - reach),
-                                    LongMath.saturatedAdd(task.endNanos(), reach));
+            long from = Math.max(0, task.startNanos() - Place.REACH.toNanos());
+            long to = LongMath.saturatedAdd(task.endNanos(), Place.REACH.toNanos());
+            hasTracesNearWindow = session.selector().mayOverlap(stretched, from, to);
         }
-        List<PlaceShare> targets =
-                where(
-                        place ->
-                                place.times().min() <= end
-                                        && place.times().max() >= task.startNanos());
-        targets = targets.stream().filter(this::isNearWindow).toList();
+        Predicate<PlaceShare> isInTime =
+                place -> place.times().min() <= end && place.times().max() >= task.startNanos();
+        List<PlaceShare> targets = where(isInTime.and(this::isNearWindow));
         if (targets.isEmpty()) {
             return targets;
         }

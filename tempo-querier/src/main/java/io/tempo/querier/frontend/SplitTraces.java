@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
 
 import io.tempo.core.block.BlockMeta;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -120,15 +120,9 @@ final class SplitTraces {
                                     .filter(share -> !share.traces().isEmpty())
                                     .toList();
                     add(shares, fresh);
-                    shares.stream()
-                            .filter(share -> !compared.contains(share.key()))
-                            .forEach(
-                                    atEdges.computeIfAbsent(
-                                                    places.stream()
-                                                            .map(PlaceShare::key)
-                                                            .collect(Collectors.toSet()),
-                                                    _ -> new ArrayList<>())
-                                            ::add);
+                    Set<Object> keys = Set.copyOf(Lists.transform(places, PlaceShare::key));
+                    List<PlaceShare> edge = atEdges.computeIfAbsent(keys, _ -> new ArrayList<>());
+                    shares.stream().filter(one -> !compared.contains(one.key())).forEach(edge::add);
                 });
         for (var edge : atEdges.entrySet()) {
             add(

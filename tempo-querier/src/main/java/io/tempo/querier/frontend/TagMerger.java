@@ -68,15 +68,11 @@ abstract class TagMerger<C> implements Merger {
             BlockSelection selection,
             PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
             throws InterruptedException {
-        var config = session.config().search();
+
         Supplier<QueryFrontend.TagAnswer<C>> soFar =
                 () -> new QueryFrontend.TagAnswer<>(found, session.work());
         session.hold(memoryBytes());
-        session.run(
-                session.jobs(task, selection, config.targetBytesPerJob()),
-                this,
-                config.concurrentJobs(),
-                _ -> partial.changed(soFar));
+        session.run(task, session.jobs(task, selection), this, _ -> partial.changed(soFar));
         return soFar.get();
     }
 

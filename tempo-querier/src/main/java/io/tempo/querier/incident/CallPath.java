@@ -26,15 +26,11 @@ record CallPath(Map<Integer, ChangeReport.Node> tree, List<Integer> ids) {
 
     /** These, and all above them. */
     Stream<ChangeReport.Node> nodes() {
-        return ends().flatMap(
-                        end ->
-                                Stream.iterate(
-                                        end,
-                                        Objects::nonNull,
-                                        node ->
-                                                node.parent() == null
-                                                        ? null
-                                                        : tree.get(node.parent())));
+        return ends().flatMap(end -> Stream.iterate(end, Objects::nonNull, this::parentOf));
+    }
+
+    private ChangeReport.Node parentOf(ChangeReport.Node node) {
+        return node.parent() == null ? null : tree.get(node.parent());
     }
 
     /** Whether one of the two is on the path of the other. */

@@ -25,8 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 
 /**
  * Finds the incidents of a selection. It looks back as far again as the time range. Not
@@ -55,6 +54,9 @@ public final class Incidents {
 
     private static final Set<String> WORSE = Set.of("errors", "slower", "more_calls");
 
+    private static final Comparator<Suspect> BY_HARM =
+            Comparator.comparing(Suspect::failsRequests).thenComparing(one -> one.period().score());
+
     private final TraceSource source;
     private final Selection selection;
     private final Population population;
@@ -79,27 +81,14 @@ public final class Incidents {
             throws InterruptedException {
         this.source = source;
         this.selection = selection;
-        long back =
-                stepSeconds
-                        * Math.min(
-                                Math.ceilDiv(selection.seconds(), stepSeconds),
-                                selection.startSeconds() / stepSeconds);
-        long end =
-                Math.clamp(
-                        source.now().getEpochSecond(),
-                        selection.startSeconds(),
-                        selection.endSeconds());
-        population =
-                Population.of(
-                        source,
-                        new Selection(selection.query(), selection.startSeconds() - back, end),
-                        stepSeconds,
-                        Kind.ERROR,
-                        Kind.ENTRY,
-                        Kind.INNER);
+        long start = selection.startSeconds();
+        long steps = Math.min(Math.ceilDiv(selection.seconds(), stepSeconds), start / stepSeconds);
+        long end = Math.clamp(source.now().getEpochSecond(), start, selection.endSeconds());
+        Selection all = selection.during(start - steps * stepSeconds, end);
+        population = Population.of(source, all, stepSeconds, Kind.ERROR, Kind.ENTRY, Kind.INNER);
         plan = population.census().plan();
         series = new OperationSeries(population.census());
-        releases = new Releases(source, plan);
+        releases = new Releases(source, all.axis(stepSeconds));
     }
 
     /**
@@ -110,49 +99,39 @@ public final class Incidents {
     public static IncidentReport find(
             TraceSource source, Selection selection, long stepSeconds, boolean withChanges)
             throws InterruptedException {
-        Incidents incidents = new Incidents(source, selection, stepSeconds);
+        return new Incidents(source, selection, stepSeconds).report(withChanges);
+    }
+
+    private IncidentReport report(boolean withChanges) throws InterruptedException {
         List<ErrorReport.Group> errors =
-                ErrorGroups.groupsOf(incidents.population).stream()
-                        .filter(group -> !group.noise())
-                        .toList();
-        incidents.addChanges(errors);
-        incidents.addFailing(errors);
-        incidents.addTraffic();
-        incidents.warnings.addAll(incidents.population.warnings());
+                ErrorGroups.groupsOf(population).stream().filter(one -> !one.noise()).toList();
+        addChanges(errors);
+        addFailing(errors);
+        addTraffic();
+        warnings.addAll(population.warnings());
+        long step = 1000 * plan.stepSeconds();
+        Comparator<Incident> order =
+                Comparator.comparing(Incident::ongoing)
+                        .thenComparing(one -> one.endUnixMs() / step);
         List<Incident> sorted =
-                incidents.found.stream()
-                        .map(Found::incident)
-                        .sorted(
-                                Comparator.comparing((Incident one) -> !one.ongoing())
-                                        .thenComparingLong(
-                                                one -> -one.endUnixMs() / (1000 * stepSeconds)))
-                        .toList();
-        Optional<Compared> shown =
-                incidents.kept.filter(
-                        one ->
-                                withChanges
-                                        && !sorted.isEmpty()
-                                        && one.times.equals(sorted.getFirst().compared()));
-        return new IncidentReport(
-                sorted,
-                1000 * stepSeconds,
-                shown.isEmpty() ? null : shown.get().changes.report(false, true),
-                List.copyOf(incidents.warnings));
+                found.stream().map(Found::incident).sorted(order.reversed()).toList();
+        Comparison first = withChanges && !sorted.isEmpty() ? sorted.getFirst().compared() : null;
+        boolean isKept = kept.filter(one -> one.times.equals(first)).isPresent();
+        ChangeReport changes = isKept ? kept.get().changes.report(false, true) : null;
+        return new IncidentReport(sorted, step, changes, List.copyOf(warnings));
     }
 
     /**
      * Compares each suspected period with the time before; those that resemble each other, once.
      */
     private void addChanges(List<ErrorReport.Group> errors) throws InterruptedException {
-        List<Suspect> open =
-                Stream.concat(
-                                errors.stream().flatMap(group -> series.errors(group).stream()),
-                                series.delays().stream())
-                        .filter(one -> isInRange(one.period()))
-                        .sorted(
-                                Comparator.comparing((Suspect one) -> one.error().isEmpty())
-                                        .thenComparingDouble(one -> -one.period().score()))
-                        .collect(Collectors.toCollection(ArrayList::new));
+        List<Suspect> open = new ArrayList<>();
+        errors.forEach(group -> open.addAll(series.errors(group)));
+        open.addAll(series.delays());
+        open.removeIf(one -> !isInRange(one.period()));
+        open.sort(
+                Comparator.comparing((Suspect one) -> one.error().isEmpty())
+                        .thenComparingDouble(one -> -one.period().score()));
         List<Suspect> all = List.copyOf(open);
         // The traces of a rare query are read from the blocks, for each side again.
         int most = population.isRare() ? 1 : MAX_COMPARISONS;
@@ -173,35 +152,20 @@ public final class Incidents {
     private void compare(Period period, List<Suspect> alike, List<Suspect> all, List<Suspect> open)
             throws InterruptedException {
         Comparison times = comparisonOf(period);
+        Selection baseline = selection.during(times.baselineStart(), times.baselineEnd());
         Changes changes =
-                new Changes(
-                        source,
-                        new Selection(selection.query(), times.start(), times.end()),
-                        new Selection(
-                                selection.query(), times.baselineStart(), times.baselineEnd()));
+                new Changes(source, selection.during(times.start(), times.end()), baseline);
         kept = kept.or(() -> Optional.of(new Compared(times, changes)));
         ChangeReport report = changes.report(false, false);
         Map<Finding, Incident> leading = new LinkedHashMap<>();
         for (Finding finding : report.findings()) {
             CallPath path = CallPath.of(report, finding);
-            Optional<Suspect> suspect =
-                    all.stream()
-                            .filter(
-                                    one ->
-                                            one.period().overlaps(period)
-                                                    && one.isExplainedBy(finding, path))
-                            .max(
-                                    Comparator.comparing(Suspect::failsRequests)
-                                            .thenComparingDouble(one -> one.period().score()));
+            Predicate<Suspect> isExplained =
+                    one -> one.period().overlaps(period) && one.isExplainedBy(finding, path);
+            Optional<Suspect> suspect = all.stream().filter(isExplained).max(BY_HARM);
             Optional<Finding> cause =
                     leading.keySet().stream()
-                            .filter(
-                                    other ->
-                                            follows(
-                                                    finding,
-                                                    path,
-                                                    other,
-                                                    CallPath.of(report, other)))
+                            .filter(one -> follows(finding, path, one, CallPath.of(report, one)))
                             .findFirst();
             if (cause.isPresent()) {
                 leading.get(cause.get()).consequences().add(finding.text());
@@ -212,22 +176,17 @@ public final class Incidents {
                 continue;
             }
             // The operations above a delay are slower too, with less clear edges.
+            int steps = period.to() - period.from();
             open.removeIf(
-                    one ->
-                            one.period().overlaps(period)
-                                    && one.isExplainedBy(finding, path)
-                                    && Math.abs(one.period().from() - period.from())
-                                            < period.to() - period.from());
+                    isExplained.and(one -> Math.abs(one.period().from() - period.from()) < steps));
         }
     }
 
     private boolean isKnown(Finding finding, Period period) {
         return found.stream()
-                .anyMatch(
-                        one ->
-                                one.period.overlaps(period)
-                                        && one.incident.kind().equals(finding.kind())
-                                        && one.incident.query().equals(finding.query()));
+                .filter(one -> one.period.overlaps(period))
+                .filter(one -> one.incident.kind().equals(finding.kind()))
+                .anyMatch(one -> one.incident.query().equals(finding.query()));
     }
 
     /** Whether a finding follows from a more important one. Two errors are two incidents. */
@@ -255,16 +214,10 @@ public final class Incidents {
         long end = isOngoing ? 1000 * plan.endSecond() : millis(period.to());
         if (suspect.error().isPresent()) {
             // An error that did not happen otherwise has its exact times.
-            start =
-                    Math.clamp(
-                            suspect.error().get().firstUnixMs(), start, millis(period.from() + 1));
-            end =
-                    isOngoing
-                            ? end
-                            : Math.clamp(
-                                    suspect.error().get().lastUnixMs() + 1,
-                                    Math.max(start, millis(period.to() - 1)),
-                                    Math.max(start, end));
+            ErrorReport.Group error = suspect.error().get();
+            start = Math.clamp(error.firstUnixMs(), start, millis(period.from() + 1));
+            long least = Math.max(start, millis(period.to() - 1));
+            end = isOngoing ? end : Math.clamp(error.lastUnixMs() + 1, least, Math.max(start, end));
         }
         return new Incident(
                 finding.kind(),
@@ -338,11 +291,8 @@ public final class Incidents {
         List<Period> ended =
                 found.stream()
                         .map(Found::period)
-                        .filter(
-                                one ->
-                                        !one.isOpen()
-                                                && one.to() <= period.from() + 1
-                                                && one.from() < period.from() - 1)
+                        .filter(one -> !one.isOpen() && one.to() <= period.from() + 1)
+                        .filter(one -> one.from() < period.from() - 1)
                         .sorted(Comparator.comparingInt(Period::to).reversed())
                         .toList();
         for (Period earlier : ended) {
@@ -360,28 +310,24 @@ public final class Incidents {
     /** Adds the operations that mostly fail, and did so from their first call on. */
     private void addFailing(List<ErrorReport.Group> errors) {
         for (ErrorReport.Group group : errors) {
-            if (population.isCounted()
-                    && 2 * group.failed() > group.requests()
-                    && found.stream()
-                            .noneMatch(one -> causeOf(group).equals(one.incident.cause()))) {
+            boolean isKnown =
+                    found.stream().anyMatch(one -> causeOf(group).equals(one.incident.cause()));
+            if (population.isCounted() && 2 * group.failed() > group.requests() && !isKnown) {
                 ErrorReport.Root root = group.roots().getFirst();
                 // The call that fails a job may be short, or common in other requests.
-                failing(group, group.service(), group.operation())
-                        .or(
-                                () ->
-                                        group.roots().size() == 1
-                                                ? failing(group, root.service(), root.operation())
-                                                : Optional.empty())
-                        .ifPresent(found::add);
+                if (!addFailing(group, group.service(), group.operation())
+                        && group.roots().size() == 1) {
+                    addFailing(group, root.service(), root.operation());
+                }
             }
         }
     }
 
-    /** Empty unless the errors of a group fail most calls of an operation. */
-    private Optional<Found> failing(ErrorReport.Group group, String service, String operation) {
+    /** Adds an incident if the errors of a group fail most calls of an operation. */
+    private boolean addFailing(ErrorReport.Group group, String service, String operation) {
         OperationSeries.Calls calls = series.callsOf(service, operation).orElse(null);
         if (calls == null) {
-            return Optional.empty();
+            return false;
         }
         int first = (int) plan.stepOf(selection.startSeconds());
         int steps = (int) plan.steps();
@@ -389,39 +335,32 @@ public final class Incidents {
         double share = Math.min(1, hit / Arrays.stream(calls.weighted(), first, steps).sum());
         if ((hit < FAILING_CALLS && hit * calls.seconds() < FAILING_SECONDS)
                 || share < FAILING_SHARE) {
-            return Optional.empty();
+            return false;
         }
-        double later =
-                Arrays.stream(
-                                calls.weighted(),
-                                (int) plan.stepOf(group.lastUnixMs() / 1000) + 1,
-                                steps)
-                        .sum();
+        int last = (int) plan.stepOf(group.lastUnixMs() / 1000);
+        double later = Arrays.stream(calls.weighted(), last + 1, steps).sum();
         boolean isOngoing = share * later < Math.min(hit, FAILING_CALLS);
-
-        return Optional.of(
-                new Found(
-                        new Period(0, steps, isOngoing, 0, 0),
-                        new Incident(
-                                "failing",
-                                service,
-                                operation,
-                                "%s %s: %s failed"
-                                        .formatted(service, operation, Figures.percent(share)),
-                                group.firstUnixMs(),
-                                isOngoing ? 1000 * plan.endSecond() : group.lastUnixMs() + 1,
-                                isOngoing,
-                                0,
-                                Figures.rounded(share),
-                                Math.round(hit),
-                                group.estimated(),
-                                causeOf(group),
-                                List.of(),
-                                null,
-                                List.of(),
-                                group.query(),
-                                exampleOf(group),
-                                null)));
+        Incident incident =
+                new Incident(
+                        "failing",
+                        service,
+                        operation,
+                        "%s %s: %s failed".formatted(service, operation, Figures.percent(share)),
+                        group.firstUnixMs(),
+                        isOngoing ? 1000 * plan.endSecond() : group.lastUnixMs() + 1,
+                        isOngoing,
+                        0,
+                        Figures.rounded(share),
+                        Math.round(hit),
+                        group.estimated(),
+                        causeOf(group),
+                        List.of(),
+                        null,
+                        List.of(),
+                        group.query(),
+                        exampleOf(group),
+                        null);
+        return found.add(new Found(new Period(0, steps, isOngoing, 0, 0), incident));
     }
 
     /**
@@ -432,83 +371,62 @@ public final class Incidents {
         if (!population.isCounted()) {
             return;
         }
-        record Jump(OperationSeries.Key key, Period period, double[] counts) {}
-        int whole =
-                (int)
-                        Math.clamp(
-                                (Math.min(
-                                                        plan.endSecond() + 1,
-                                                        source.now().getEpochSecond()
-                                                                - ARRIVAL_SECONDS)
-                                                - plan.startSecond())
-                                        / plan.stepSeconds(),
-                                0,
-                                plan.steps());
+        long settled =
+                Math.min(plan.endSecond() + 1, source.now().getEpochSecond() - ARRIVAL_SECONDS);
+        long whole =
+                Math.clamp((settled - plan.startSecond()) / plan.stepSeconds(), 0, plan.steps());
         List<Jump> jumps = new ArrayList<>();
-        series.requests()
-                .forEach(
-                        (key, counts) ->
-                                Jumps.in(Arrays.copyOf(counts, whole)).stream()
-                                        .filter(this::isInRange)
-                                        .forEach(
-                                                period ->
-                                                        jumps.add(new Jump(key, period, counts))));
-        jumps.sort(Comparator.comparingDouble(jump -> -jump.period.score()));
-        for (Jump jump : jumps) {
-            Period period = jump.period;
-            Baseline baseline = baselineOf(period, period.from());
-            double before = perMinute(jump.counts, baseline.from, baseline.to);
-            double inside = perMinute(jump.counts, period.from(), period.to());
-            if (!Jumps.isLasting(before, inside)) {
-                continue;
+        for (var requests : series.requests().entrySet()) {
+            for (Period period : Jumps.in(Arrays.copyOf(requests.getValue(), (int) whole))) {
+                jumps.add(new Jump(requests.getKey(), period, requests.getValue()));
             }
-            String service = series.shownServices().apply(jump.key.service());
-            String text =
-                    "%s %s: %s → %s requests a minute"
-                            .formatted(
-                                    service,
-                                    jump.key.operation(),
-                                    Figures.number(before),
-                                    Figures.number(inside));
-            Optional<Found> cause =
-                    found.stream()
-                            .filter(
-                                    one ->
-                                            one.period.resembles(period)
-                                                    && !one.incident.kind().equals("failing"))
-                            .findFirst();
-            if (cause.isPresent()) {
-                cause.get().incident.consequences().add(text);
-                continue;
-            }
-            found.add(
-                    new Found(
-                            period,
-                            new Incident(
-                                    inside > before ? "more_calls" : "fewer_calls",
-                                    service,
-                                    jump.key.operation(),
-                                    text,
-                                    millis(period.from()),
-                                    period.isOpen() ? 1000 * plan.endSecond() : millis(period.to()),
-                                    period.isOpen(),
-                                    Figures.rounded(before),
-                                    Figures.rounded(inside),
-                                    Math.round(
-                                            Arrays.stream(jump.counts, period.from(), period.to())
-                                                    .sum()),
-                                    population.isWeighted(),
-                                    null,
-                                    List.of(),
-                                    null,
-                                    new ArrayList<>(),
-                                    "{ "
-                                            + Operations.condition(
-                                                    jump.key.service(), jump.key.operation())
-                                            + " }",
-                                    null,
-                                    comparisonOf(period))));
         }
+        jumps.sort(Comparator.comparingDouble(jump -> -jump.period.score()));
+        jumps.stream().filter(jump -> isInRange(jump.period)).forEach(this::add);
+    }
+
+    private record Jump(OperationSeries.Key key, Period period, double[] counts) {}
+
+    private void add(Jump jump) {
+        Period period = jump.period;
+        Baseline baseline = baselineOf(period, period.from());
+        double before = perMinute(jump.counts, baseline.from, baseline.to);
+        double inside = perMinute(jump.counts, period.from(), period.to());
+        if (!Jumps.isLasting(before, inside)) {
+            return;
+        }
+        String service = series.shownServices().apply(jump.key.service());
+        String rates = Figures.number(before) + " → " + Figures.number(inside);
+        String text = "%s %s: %s requests a minute".formatted(service, jump.key.operation(), rates);
+        for (Found cause : found) {
+            if (cause.period.resembles(period) && !cause.incident.kind().equals("failing")) {
+                cause.incident.consequences().add(text);
+                return;
+            }
+        }
+        Incident incident =
+                new Incident(
+                        inside > before ? "more_calls" : "fewer_calls",
+                        service,
+                        jump.key.operation(),
+                        text,
+                        millis(period.from()),
+                        period.isOpen() ? 1000 * plan.endSecond() : millis(period.to()),
+                        period.isOpen(),
+                        Figures.rounded(before),
+                        Figures.rounded(inside),
+                        Math.round(Arrays.stream(jump.counts, period.from(), period.to()).sum()),
+                        population.isWeighted(),
+                        null,
+                        List.of(),
+                        null,
+                        new ArrayList<>(),
+                        "{ "
+                                + Operations.condition(jump.key.service(), jump.key.operation())
+                                + " }",
+                        null,
+                        comparisonOf(period));
+        found.add(new Found(period, incident));
     }
 
     private double perMinute(double[] counts, int from, int to) {

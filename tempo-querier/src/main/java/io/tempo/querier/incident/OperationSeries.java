@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 
 /** The calls of each operation in each step of a census, and the periods that stand out in them. */
 final class OperationSeries {
@@ -52,33 +51,26 @@ final class OperationSeries {
 
     OperationSeries(Census census) {
         steps = (int) census.plan().steps();
-        traces = census.tallies().getOrDefault(Stratum.TRACES, new Tally()).bySteps(steps);
-        census.tallies()
-                .forEach(
-                        (stratum, tally) -> {
-                            if (stratum.kind() == Kind.ENTRY || stratum.kind() == Kind.INNER) {
-                                Calls calls =
-                                        operations.computeIfAbsent(
-                                                new Key(
-                                                        stratum.service(),
-                                                        stratum.operation(),
-                                                        stratum.kind() == Kind.ENTRY),
-                                                _ ->
-                                                        new Calls(
-                                                                new double[steps],
-                                                                new double[steps],
-                                                                new double[steps]));
-                                double[] counts = tally.bySteps(steps);
-                                add(calls.counts, counts, 1);
-                                add(calls.logDurations, tally.logDurationsBySteps(steps), 1);
-                                add(calls.weighted, counts, stratum.adjustedCount());
-                                add(
-                                        entries.computeIfAbsent(
-                                                stratum.service(), _ -> new double[steps]),
-                                        counts,
-                                        stratum.kind() == Kind.ENTRY ? 1 : 0);
-                            }
-                        });
+        traces = census.traces().bySteps(steps);
+        census.tallies().forEach(this::add);
+    }
+
+    private void add(Stratum stratum, Tally tally) {
+        boolean isEntry = stratum.kind() == Kind.ENTRY;
+        if (isEntry || stratum.kind() == Kind.INNER) {
+            Key key = new Key(stratum.service(), stratum.operation(), isEntry);
+            Calls calls =
+                    operations.computeIfAbsent(key, _ -> new Calls(zeros(), zeros(), zeros()));
+            double[] counts = tally.bySteps(steps);
+            add(calls.counts, counts, 1);
+            add(calls.logDurations, tally.logDurationsBySteps(steps), 1);
+            add(calls.weighted, counts, stratum.adjustedCount());
+            add(entries.computeIfAbsent(key.service, _ -> zeros()), counts, isEntry ? 1 : 0);
+        }
+    }
+
+    private double[] zeros() {
+        return new double[steps];
     }
 
     private static void add(double[] sums, double[] more, double factor) {
@@ -90,28 +82,20 @@ final class OperationSeries {
      */
     List<Suspect> delays() {
         List<Suspect> suspects = new ArrayList<>();
-        operations.forEach(
-                (key, calls) ->
-                        Stream.concat(
-                                        PeriodSearch.ofDurations(
-                                                calls.logDurations, calls.counts, SLOWER)
-                                                .stream(),
-                                        key.isEntry
-                                                ? Stream.empty()
-                                                : PeriodSearch.ofEvents(
-                                                        calls.counts,
-                                                        entries.get(key.service),
-                                                        MORE_CALLS)
-                                                        .stream())
-                                .forEach(
-                                        period ->
-                                                suspects.add(
-                                                        new Suspect(
-                                                                key.service,
-                                                                key.operation,
-                                                                Optional.empty(),
-                                                                period,
-                                                                requestsOf(key, calls)))));
+        for (Key key : operations.keySet()) {
+            Calls calls = operations.get(key);
+            List<Period> periods =
+                    PeriodSearch.ofDurations(calls.logDurations, calls.counts, SLOWER);
+            if (!key.isEntry) {
+                periods.addAll(
+                        PeriodSearch.ofEvents(calls.counts, entries.get(key.service), MORE_CALLS));
+            }
+            double[] requests = requestsOf(key, calls);
+            for (Period one : periods) {
+                suspects.add(
+                        new Suspect(key.service, key.operation, Optional.empty(), one, requests));
+            }
+        }
         return suspects;
     }
 
@@ -131,21 +115,18 @@ final class OperationSeries {
 
     /** The periods in which a group had more errors, for each call of its operation. */
     List<Suspect> errors(ErrorReport.Group group) {
+        String service = group.service();
         double[] counts = countsOf(group);
-        return PeriodSearch.ofEvents(
-                        counts,
-                        callsOf(group.service(), group.operation())
-                                .map(Calls::weighted)
-                                .orElse(traces),
-                        MORE_ERRORS)
-                .stream()
+        double[] calls = callsOf(service, group.operation()).map(Calls::weighted).orElse(traces);
+        return PeriodSearch.ofEvents(counts, calls, MORE_ERRORS).stream()
+                .map(period -> period.withOutliers(counts))
                 .map(
-                        period ->
+                        one ->
                                 new Suspect(
-                                        group.service(),
+                                        service,
                                         group.operation(),
                                         Optional.of(group),
-                                        period.withOutliers(counts),
+                                        one,
                                         counts))
                 .toList();
     }
@@ -156,14 +137,10 @@ final class OperationSeries {
 
     /** By the short or the full name of the service; empty if they were not counted. */
     Optional<Calls> callsOf(String service, String operation) {
-        return operations.entrySet().stream()
-                .filter(
-                        one ->
-                                one.getKey().operation.equals(operation)
-                                        && (one.getKey().service.equals(service)
-                                                || Services.nameIn(one.getKey().service)
-                                                        .equals(service)))
-                .map(Map.Entry::getValue)
+        return operations.keySet().stream()
+                .filter(key -> key.operation.equals(operation))
+                .filter(key -> Services.isShownAs(key.service, service))
+                .map(operations::get)
                 .max(Comparator.comparingDouble(calls -> Arrays.stream(calls.weighted).sum()));
     }
 

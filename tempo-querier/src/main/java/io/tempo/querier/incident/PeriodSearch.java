@@ -53,37 +53,29 @@ final class PeriodSearch {
         double[] weights = new double[trials.length];
         // An event whose trial is counted in another step, or not at all, was tried too.
         Arrays.setAll(weights, step -> trials[step] == 0 ? events[step] : trials[step]);
-        return new PeriodSearch(
-                        events,
-                        weights,
-                        new Model() {
-                            @Override
-                            public double score(
-                                    double sum,
-                                    double weight,
-                                    double otherSum,
-                                    double otherWeight) {
-                                if (sum == 0 || sum * otherWeight < factor * otherSum * weight) {
-                                    return 0;
-                                }
-                                double ratio = (sum + otherSum) / (weight + otherWeight);
-                                return Math.sqrt(
-                                        2
-                                                * (deviance(sum, ratio * weight)
-                                                        + deviance(otherSum, ratio * otherWeight)));
-                            }
+        return new PeriodSearch(events, weights, new Events(factor)).find();
+    }
 
-                            @Override
-                            public boolean jumps(double before, double after) {
-                                return after > Math.sqrt(factor) * before;
-                            }
+    private record Events(double factor) implements Model {
+        @Override
+        public double score(double sum, double weight, double otherSum, double otherWeight) {
+            if (sum == 0 || sum * otherWeight < factor * otherSum * weight) {
+                return 0;
+            }
+            double ratio = (sum + otherSum) / (weight + otherWeight);
+            return Math.sqrt(
+                    2 * (deviance(sum, ratio * weight) + deviance(otherSum, ratio * otherWeight)));
+        }
 
-                            @Override
-                            public double events(double ratio, double weight) {
-                                return ratio * weight;
-                            }
-                        })
-                .find();
+        @Override
+        public boolean jumps(double before, double after) {
+            return after > Math.sqrt(factor) * before;
+        }
+
+        @Override
+        public double events(double ratio, double weight) {
+            return ratio * weight;
+        }
     }
 
     private static double deviance(double seen, double expected) {
@@ -95,37 +87,27 @@ final class PeriodSearch {
      * of their log2.
      */
     static List<Period> ofDurations(double[] logSums, double[] calls, double factor) {
-        double change = Math.log(factor) / Math.log(2);
-        double deviation = deviation(logSums, calls);
-        return new PeriodSearch(
-                        logSums,
-                        calls,
-                        new Model() {
-                            @Override
-                            public double score(
-                                    double sum,
-                                    double weight,
-                                    double otherSum,
-                                    double otherWeight) {
-                                double difference = sum / weight - otherSum / otherWeight;
-                                return difference < change
-                                        ? 0
-                                        : difference
-                                                / deviation
-                                                / Math.sqrt(1 / weight + 1 / otherWeight);
-                            }
+        Model model = new Durations(Math.log(factor) / Math.log(2), deviation(logSums, calls));
+        return new PeriodSearch(logSums, calls, model).find();
+    }
 
-                            @Override
-                            public boolean jumps(double before, double after) {
-                                return after > before + change / 2;
-                            }
+    private record Durations(double change, double deviation) implements Model {
+        @Override
+        public double score(double sum, double weight, double otherSum, double otherWeight) {
+            double difference = sum / weight - otherSum / otherWeight;
+            double spread = deviation * Math.sqrt(1 / weight + 1 / otherWeight);
+            return difference < change ? 0 : difference / spread;
+        }
 
-                            @Override
-                            public double events(double ratio, double weight) {
-                                return weight;
-                            }
-                        })
-                .find();
+        @Override
+        public boolean jumps(double before, double after) {
+            return after > before + change / 2;
+        }
+
+        @Override
+        public double events(double ratio, double weight) {
+            return weight;
+        }
     }
 
     /**
@@ -133,22 +115,16 @@ final class PeriodSearch {
      */
     private static double deviation(double[] sums, double[] calls) {
         int[] steps = IntStream.range(0, calls.length).filter(step -> calls[step] > 0).toArray();
-        double[] differences =
-                IntStream.range(1, steps.length)
-                        .mapToDouble(
-                                i ->
-                                        Math.abs(
-                                                        sums[steps[i]] / calls[steps[i]]
-                                                                - sums[steps[i - 1]]
-                                                                        / calls[steps[i - 1]])
-                                                / Math.sqrt(
-                                                        1 / calls[steps[i]]
-                                                                + 1 / calls[steps[i - 1]]))
-                        .sorted()
-                        .toArray();
+        double[] differences = new double[Math.max(1, steps.length - 1)];
+        for (int i = 1; i < steps.length; i++) {
+            int a = steps[i - 1];
+            int b = steps[i];
+            double change = Math.abs(sums[b] / calls[b] - sums[a] / calls[a]);
+            differences[i - 1] = change / Math.sqrt(1 / calls[b] + 1 / calls[a]);
+        }
+        Arrays.sort(differences);
         // The median of a normal variable's absolute value is 0.67 of its deviation.
-        return Math.max(
-                0.1, differences.length == 0 ? 0 : differences[differences.length / 2] / 0.67);
+        return Math.max(0.1, differences[differences.length / 2] / 0.67);
     }
 
     private List<Period> find() {
@@ -168,13 +144,9 @@ final class PeriodSearch {
                     !apart.isEmpty() && apart.getLast().to() + 1 >= next.from()
                             ? apart.removeLast()
                             : next;
-            apart.add(
-                    new Period(
-                            first.from(),
-                            next.to(),
-                            next.isOpen(),
-                            apart.isEmpty() ? 0 : apart.getLast().to(),
-                            Math.max(first.score(), next.score())));
+            int quietFrom = apart.isEmpty() ? 0 : apart.getLast().to();
+            double score = Math.max(first.score(), next.score());
+            apart.add(new Period(first.from(), next.to(), next.isOpen(), quietFrom, score));
         }
         return apart;
     }
@@ -198,17 +170,12 @@ final class PeriodSearch {
             for (int to = from + 1; to <= limit; to++) {
                 double sum = sumBefore[to] - sumBefore[from];
                 double weight = weightBefore[to] - weightBefore[from];
-                double score =
-                        model.score(
-                                sum, weight, sumBefore[steps] - sum, weightBefore[steps] - weight);
+                double others = weightBefore[steps] - weight;
+                double score = model.score(sum, weight, sumBefore[steps] - sum, others);
                 if (score > (best == null ? SIGNIFICANT : best.score())) {
 
-                    boolean isOpen =
-                            limit == steps
-                                    && model.events(
-                                                    sum / weight,
-                                                    weightBefore[steps] - weightBefore[to])
-                                            < EVIDENCE;
+                    double later = weightBefore[steps] - weightBefore[to];
+                    boolean isOpen = limit == steps && model.events(sum / weight, later) < EVIDENCE;
                     best = new Period(from, to, isOpen, 0, score);
                 }
             }

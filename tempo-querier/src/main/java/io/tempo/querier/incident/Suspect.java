@@ -41,7 +41,7 @@ record Suspect(
     }
 
     private boolean isOf(String shownService) {
-        return service.equals(shownService) || Services.nameIn(service).equals(shownService);
+        return Services.isShownAs(service, shownService);
     }
 
     /** Whether it is of errors that fail requests, which are worse than refusals. */

@@ -1,7 +1,5 @@
 package io.tempo.querier.job;
 
-import io.tempo.core.traceql.engine.SearchStats;
-
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -94,21 +92,5 @@ public record JobWork(
         return steps.getOrDefault(FLAT_TABLE, 0);
     }
 
-    /** What the counters of a finished job say. */
-    public static JobWork of(
-            SearchStats stats,
-            int rowGroups,
-            long nanos,
-            List<String> unreadable,
-            List<UUID> gone) {
-        return new JobWork(
-                stats.inspectedTraces(),
-                stats.inspectedSpans(),
-                stats.inspectedBytes(),
-                rowGroups,
-                nanos,
-                unreadable,
-                gone,
-                Map.of());
-    }
+    
 }

@@ -30,6 +30,13 @@ public record PlannedJob(
         return new PlannedJob(job, place, 0, Long.MIN_VALUE, Long.MAX_VALUE, 0);
     }
 
+    /** A job on row groups of one block. */
+    public static PlannedJob of(Job job, int rowGroup, long bytes) {
+        BlockMeta meta = job.scope().block().orElseThrow();
+        String place = meta.blockId().toString();
+        return new PlannedJob(job, place, rowGroup, meta.startNanos(), meta.startsByNanos(), bytes);
+    }
+
     /** A job on partitions of the span log. */
     public static PlannedJob of(Scope.Partitions partitions, TenantId tenant, Task<?> task) {
         return ofAnyTime(new Job(tenant, task, partitions), partitions.name());

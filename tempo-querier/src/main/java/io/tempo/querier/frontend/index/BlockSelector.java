@@ -1,5 +1,7 @@
 package io.tempo.querier.frontend.index;
 
+import com.google.common.collect.Lists;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
@@ -35,7 +37,11 @@ public final class BlockSelector {
     private final IndexReads reads;
 
     /** A file that is still to be opened, and the blocks that it is expected to have. */
-    private record Wanted(IndexEntry entry, List<BlockMeta> blocks) {}
+    private record Wanted(IndexEntry entry, List<BlockMeta> blocks) {
+        Wanted(IndexEntry entry) {
+            this(entry, new ArrayList<>());
+        }
+    }
 
     public BlockSelector(IndexStore indexes, IndexReads reads) {
         this.indexes = indexes;
@@ -73,22 +79,13 @@ public final class BlockSelector {
             throws InterruptedException {
         List<BlockPart> blocks =
                 recent.stream()
-                        .filter(BlockPart.class::isInstance)
+                        .filter(part -> part instanceof BlockPart && task.usesIndex())
                         .map(BlockPart.class::cast)
-                        .filter(
-                                block ->
-                                        task.usesIndex()
-                                                && block.meta()
-                                                        .overlaps(
-                                                                task.startNanos(), task.endNanos()))
+                        .filter(block -> block.meta().overlaps(task.startNanos(), task.endNanos()))
                         .toList();
+        List<BlockMeta> metas = Lists.transform(blocks, BlockPart::meta);
         BlockSelection selection =
-                new BlockSelection(
-                        reads,
-                        indexes,
-                        blocks.stream().map(BlockPart::meta).toList(),
-                        Window.NONE,
-                        BlockSelection.NO_INDEX);
+                new BlockSelection(reads, indexes, metas, Window.NONE, BlockSelection.NO_INDEX);
         List<Optional<IndexFile>> files =
                 reads.each(
                         blocks,
@@ -179,13 +176,8 @@ public final class BlockSelector {
         for (BlockMeta meta : blocks) {
             catalogs.get(tenants.indexOf(meta.tenantId()))
                     .flatMap(catalog -> catalog.fileOf(meta.blockId()))
-                    .ifPresent(
-                            entry ->
-                                    byEntry.computeIfAbsent(
-                                                    entry,
-                                                    _ -> new Wanted(entry, new ArrayList<>()))
-                                            .blocks
-                                            .add(meta));
+                    .map(entry -> byEntry.computeIfAbsent(entry, Wanted::new))
+                    .ifPresent(wanted -> wanted.blocks.add(meta));
         }
         return new ArrayList<>(byEntry.values());
     }
@@ -209,10 +201,9 @@ public final class BlockSelector {
             } else if (!each.entry.isDayFile()) {
                 selection.add(each.entry, each.blocks.getFirst());
             } else {
-                each.blocks.forEach(
-                        meta ->
-                                selection.scanned(
-                                        meta, "the query has no memory for more index files"));
+                for (BlockMeta meta : each.blocks) {
+                    selection.scanned(meta, "the query has no memory for more index files");
+                }
             }
         }
         return kept;
