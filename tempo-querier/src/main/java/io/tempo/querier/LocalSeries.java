@@ -41,12 +41,7 @@ final class LocalSeries {
         results =
                 Caffeine.newBuilder()
                         .maximumWeight(0)
-                        .weigher(
-                                (Key key, CachedResult result) ->
-                                        Ints.saturatedCast(
-                                                ENTRY_BYTES
-                                                        + key.question.toString().length()
-                                                        + result.memoryBytes()))
+                        .weigher(LocalSeries::bytesOf)
                         .expireAfterAccess(LIFETIME)
                         .scheduler(Scheduler.systemScheduler())
                         .executor(Runnable::run)
@@ -55,6 +50,11 @@ final class LocalSeries {
                 pool.capacity() / POOL_PART,
                 results.policy().eviction().orElseThrow()::setMaximum,
                 () -> results.estimatedSize() > 0);
+    }
+
+    private static int bytesOf(Key key, CachedResult result) {
+        long question = key.question.toString().length();
+        return Ints.saturatedCast(ENTRY_BYTES + question + result.memoryBytes());
     }
 
     /** The series of all parts; {@code scan} gives those of one part. */

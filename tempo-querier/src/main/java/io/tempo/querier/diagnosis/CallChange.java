@@ -54,11 +54,8 @@ final class CallChange {
             test.add(current, baseline);
             expectedCalls += Figures.mean(baseline) * current.length;
             calls += Arrays.stream(current).sum();
-            addedMillis +=
-                    node.sum(CURRENT, Visit::totalMillis)
-                            - node.sum(BASELINE, Visit::totalMillis)
-                                    * current.length
-                                    / baseline.length;
+            double usualMillis = node.sum(BASELINE, Visit::totalMillis) / baseline.length;
+            addedMillis += node.sum(CURRENT, Visit::totalMillis) - usualMillis * current.length;
             requests += current.length;
         }
         double added = calls - expectedCalls;
@@ -82,11 +79,7 @@ final class CallChange {
                         added > 0 ? Difference.Kind.MORE_CALLS : Difference.Kind.FEWER_CALLS,
                         nodes.nodes(),
                         parent.isEdge() ? parent.peer() : parent.service(),
-                        "%s → %s calls, %s"
-                                .formatted(
-                                        Figures.number(before),
-                                        Figures.number(after),
-                                        Figures.signedDuration(delta)),
+                        Figures.change(before, after) + " calls, " + Figures.signedDuration(delta),
                         before,
                         after,
                         delta,

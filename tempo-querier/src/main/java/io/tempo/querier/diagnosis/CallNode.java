@@ -67,8 +67,7 @@ final class CallNode {
      * requests.
      */
     boolean namesRequest() {
-        return Stream.concat(allCurrent.stream(), allBaseline.stream())
-                .allMatch(visit -> visit.calls().getNamesRequest());
+        return allVisits().allMatch(visit -> visit.calls().getNamesRequest());
     }
 
     CallNode parent() {
@@ -104,6 +103,11 @@ final class CallNode {
     /** Their weights differ. */
     List<Visit> allVisits(Side side) {
         return side == Side.CURRENT ? allCurrent : allBaseline;
+    }
+
+    /** Those of both sides. */
+    Stream<Visit> allVisits() {
+        return Stream.concat(allCurrent.stream(), allBaseline.stream());
     }
 
     /** The estimated sum of a figure over all requests, drawn or not. */

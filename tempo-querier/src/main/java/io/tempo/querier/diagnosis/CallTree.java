@@ -51,8 +51,8 @@ final class CallTree {
         for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
             for (TraceCall entry : request.calls()) {
                 if (!entry.getPeer().isEmpty()) {
-                    peers.put(
-                            new Call(entry.getServiceName(), entry.getName(), ""), entry.getPeer());
+                    Call anyPeer = new Call(entry.getServiceName(), entry.getName(), "");
+                    peers.put(anyPeer, entry.getPeer());
                 }
                 if (!entry.getCallee().isEmpty()) {
                     Call call = callOf(entry);
@@ -101,11 +101,7 @@ final class CallTree {
         }
         List<String> addresses =
                 own.stream()
-                        .flatMap(
-                                node ->
-                                        Stream.concat(
-                                                node.allVisits(CURRENT).stream(),
-                                                node.allVisits(BASELINE).stream()))
+                        .flatMap(CallNode::allVisits)
                         .map(visit -> atAnyAddress(callOf(visit.calls())).peer())
                         .distinct()
                         .toList();

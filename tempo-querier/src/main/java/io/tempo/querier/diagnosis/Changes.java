@@ -3,9 +3,10 @@ package io.tempo.querier.diagnosis;
 import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
-import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
-import static java.util.stream.Collectors.toList;
+
+import com.google.common.collect.Lists;
+import com.google.common.collect.Multimaps;
 
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
@@ -14,10 +15,10 @@ import io.tempo.core.search.TraceMatch;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -44,7 +45,7 @@ public final class Changes {
     private final List<List<Difference>> shown;
     private final TreeRows rows;
     private final List<String> warnings;
-    private final List<ChangeReport.Finding> findings;
+    private final List<ChangeReport.Finding> findings = new ArrayList<>();
 
     /** Searches for both selections and compares them, see {@link Sides}. */
     public Changes(TraceSource source, Selection current, Selection baseline)
@@ -53,11 +54,10 @@ public final class Changes {
         Traffic now = sides.now();
         Traffic before = sides.before();
         tree = new CallTree(now, before);
-        List<Difference> differences =
-                new ArrayList<>(
-                        before.traces().isEmpty()
-                                ? List.of()
-                                : Differences.in(tree, sides::growthOf));
+        List<Difference> differences = new ArrayList<>();
+        if (!before.traces().isEmpty()) {
+            differences.addAll(Differences.in(tree, sides::growthOf));
+        }
         if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(sides, tree));
         }
@@ -65,20 +65,12 @@ public final class Changes {
         shown = ranked.subList(0, Math.min(MAX_FINDINGS, ranked.size()));
         List<WeightedTrace> both =
                 Stream.concat(now.traces().stream(), before.traces().stream()).toList();
-        rows =
-                new TreeRows(
-                        tree,
-                        shown.stream().map(one -> one.getFirst().nodes().getFirst()).toList(),
-                        ServiceNames.of(source, current, both));
+        List<CallNode> nodes = Lists.transform(shown, one -> one.getFirst().nodes().getFirst());
+        rows = new TreeRows(tree, nodes, ServiceNames.of(source, current, both));
         warnings = ManyNames.warnings(now.population(), both, rows.services);
-        findings = findings(sides, shown, tree, rows);
-    }
-
-    /** Compares two selections, and gives their {@link #report} without values. */
-    public static ChangeReport between(
-            TraceSource source, Selection current, Selection baseline, boolean withAttributes)
-            throws InterruptedException {
-        return new Changes(source, current, baseline).report(withAttributes, false);
+        for (List<Difference> ofOperation : shown) {
+            findings.add(finding(ofOperation));
+        }
     }
 
     /**
@@ -96,33 +88,30 @@ public final class Changes {
                         .flatMap(one -> one.getFirst().nodes().stream())
                         .map(node -> node.root().operation())
                         .toList();
+        boolean canBeNarrowed = sides.current().canBeNarrowed() && sides.baseline().canBeNarrowed();
         List<ErrorImpact.Field> attributes =
-                withAttributes
-                                && sides.current().canBeNarrowed()
-                                && sides.baseline().canBeNarrowed()
+                withAttributes && canBeNarrowed
                         ? DifferingAttributes.of(sides, findings, roots)
                         : List.of();
         List<OperationValues> values =
                 withValues
-                        ? OperationValues.of(
-                                sides, tree, leading(shown, findings), rows.services, all)
+                        ? OperationValues.of(sides, tree, leading(), rows.services, all)
                         : List.of();
-        all.addAll(warnings(tree, sides.now(), sides.before()));
+        addWarnings(sides.now(), sides.before(), all);
         return new ChangeReport(
                 findings,
                 ranked.size() - shown.size(),
                 attributes,
                 values,
-                side(sides.current(), sides.now()),
-                side(sides.baseline(), sides.before()),
+                side(sides.now()),
+                side(sides.before()),
                 rows.rows(),
                 tree.nodes().size() - rows.rows().size(),
                 all.stream().distinct().toList());
     }
 
     /** Beside a real change, the attributes of what is always so would be a false lead. */
-    private static List<CallNode> leading(
-            List<List<Difference>> ranked, List<ChangeReport.Finding> findings) {
+    private List<CallNode> leading() {
         return IntStream.range(0, findings.size())
                 .filter(i -> findings.getFirst().usual() || !findings.get(i).usual())
                 .limit(EXAMINED)
@@ -132,47 +121,21 @@ public final class Changes {
 
     /** The most important operation first, and of each its most important difference. */
     private static List<List<Difference>> byOperation(List<Difference> differences) {
-        return List.copyOf(
-                differences.stream()
-                        .sorted(Comparator.comparingDouble(Difference::importance).reversed())
-                        .collect(
-                                groupingBy(
-                                        one -> List.of(one.service(), one.operation()),
-                                        LinkedHashMap::new,
-                                        toList()))
-                        .values());
+        differences.sort(Comparator.comparingDouble(Difference::importance).reversed());
+        var groups = Multimaps.index(differences, one -> List.of(one.service(), one.operation()));
+        return List.copyOf(Multimaps.asMap(groups).values());
     }
 
-    /** A query for slow or failed requests also selects those that are always so. */
-    private static List<ChangeReport.Finding> findings(
-            Sides sides, List<List<Difference>> ranked, CallTree tree, TreeRows rows)
-            throws InterruptedException {
-        boolean selects = !sides.current().query().equals(sides.baseline().query());
-        List<ChangeReport.Finding> findings = new ArrayList<>();
-        for (List<Difference> ofOperation : ranked) {
-            Optional<AffectedCalls> calls =
-                    AffectedCalls.of(sides.source(), ofOperation.getFirst())
-                            .filter(_ -> findings.size() < EXAMINED);
-            findings.add(
-                    calls.isEmpty()
-                            ? finding(ofOperation, tree, rows, List.of(), false)
-                            : finding(
-                                    ofOperation,
-                                    tree,
-                                    rows,
-                                    calls.get().shared(sides.now().population()),
-                                    selects && calls.get().areUsual(sides.current())));
-        }
-        return findings;
-    }
-
-    private static ChangeReport.Finding finding(
-            List<Difference> ofOperation,
-            CallTree tree,
-            TreeRows rows,
-            List<ErrorImpact.Field> shared,
-            boolean usual) {
+    private ChangeReport.Finding finding(List<Difference> ofOperation) throws InterruptedException {
         Difference first = ofOperation.getFirst();
+        Optional<AffectedCalls> calls =
+                AffectedCalls.of(sides.source(), first).filter(_ -> findings.size() < EXAMINED);
+        List<ErrorImpact.Field> shared =
+                calls.isEmpty() ? List.of() : calls.get().shared(sides.now().population());
+        // A query for slow or failed requests also selects those that are always so.
+        boolean selects = !sides.current().query().equals(sides.baseline().query());
+        boolean usual = selects && calls.isPresent() && calls.get().areUsual(sides.current());
+        DoubleStream deltas = ofOperation.stream().mapToDouble(Difference::deltaMillis);
         CallNode node = first.nodes().getFirst();
         Operation operation = first.operation();
         boolean blamesPeer =
@@ -194,12 +157,7 @@ public final class Changes {
                         .orElse(""),
                 Figures.rounded(first.before()),
                 Figures.rounded(first.after()),
-                Figures.rounded(
-                        ofOperation.stream()
-                                .mapToDouble(Difference::deltaMillis)
-                                .filter(delta -> delta != 0)
-                                .findFirst()
-                                .orElse(0)),
+                Figures.rounded(deltas.filter(delta -> delta != 0).findFirst().orElse(0)),
                 rows.ids(first.nodes()),
                 tree.queryOf(operation),
                 first.example().map(Visit::example).orElse(null),
@@ -218,7 +176,8 @@ public final class Changes {
                 .name();
     }
 
-    private static ChangeReport.Side side(Selection selection, Traffic traffic) {
+    private static ChangeReport.Side side(Traffic traffic) {
+        Selection selection = traffic.population().selection();
         Collection<WeightedTrace> traces = traffic.traces();
         ToDoubleFunction<WeightedTrace> millis =
                 one -> Figures.millis(one.details().request().getDurationNanos());
@@ -245,8 +204,7 @@ public final class Changes {
                 succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex());
     }
 
-    private static List<String> warnings(CallTree tree, Traffic current, Traffic baseline) {
-        List<String> warnings = new ArrayList<>();
+    private void addWarnings(Traffic current, Traffic baseline, List<String> warnings) {
         warnIfFew("The selection", current, warnings);
         warnIfFew("The baseline", baseline, warnings);
         double unmatched =
@@ -268,12 +226,8 @@ public final class Changes {
                     "Of traces with more than %d different call paths, the deepest were left out."
                             .formatted(TraceDetails.MAX_CALLS));
         }
-        Stream.concat(
-                        current.population().warnings().stream(),
-                        baseline.population().warnings().stream())
-                .distinct()
-                .forEach(warnings::add);
-        return warnings;
+        warnings.addAll(current.population().warnings());
+        warnings.addAll(baseline.population().warnings());
     }
 
     private static void warnIfFew(String side, Traffic traffic, List<String> warnings) {

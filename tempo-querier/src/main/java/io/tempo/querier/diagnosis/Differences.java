@@ -49,15 +49,10 @@ final class Differences {
             CallChange.of(nodes).ifPresent(found::add);
         }
         SetMultimap<String, String> neighbours = neighbours(tree);
-        List<Difference> blamed =
-                found.stream()
-                        .map(
-                                one ->
-                                        isSlowEdge(one)
-                                                ? one.blaming(slowEnd(one, likely, neighbours))
-                                                : one)
-                        .map(one -> isConsequence(one, found) ? one.weighted(CONSEQUENCE) : one)
-                        .toList();
+        List<Difference> blamed = new ArrayList<>(found);
+        blamed.replaceAll(
+                one -> isSlowEdge(one) ? one.blaming(slowEnd(one, likely, neighbours)) : one);
+        blamed.replaceAll(one -> isConsequence(one, found) ? one.weighted(CONSEQUENCE) : one);
         List<Difference> supported =
                 blamed.stream().map(one -> one.weighted(support(one, blamed))).toList();
         List<Difference> weighted =
@@ -98,10 +93,8 @@ final class Differences {
                 failing -> failing.isBelow(node.parent()) || node.isBelow(failing);
         double limit =
                 found.stream()
-                        .filter(
-                                other ->
-                                        other.kind() == Kind.ERRORS
-                                                && other.nodes().stream().anyMatch(isNear))
+                        .filter(other -> other.kind() == Kind.ERRORS)
+                        .filter(errors -> errors.nodes().stream().anyMatch(isNear))
                         .mapToDouble(errors -> errors.importance() / 2)
                         .max()
                         .orElse(Double.MAX_VALUE);
@@ -118,12 +111,8 @@ final class Differences {
         }
         double harm =
                 found.stream()
-                        .filter(
-                                other ->
-                                        explainsTimeouts(one, other)
-                                                && awaitedBy(other, found)
-                                                        .orElseThrow()
-                                                        .equals(one))
+                        .filter(other -> explainsTimeouts(one, other))
+                        .filter(other -> awaitedBy(other, found).orElseThrow().equals(one))
                         .mapToDouble(Difference::importance)
                         .sum();
         return harm == 0 ? one : one.weighted(1 + harm / one.importance());
@@ -241,14 +230,13 @@ final class Differences {
         }
         CallNode parent = difference.nodes().getFirst().parent();
         return found.stream()
-                .anyMatch(
-                        other ->
-                                other.nodes().stream()
-                                        .anyMatch(node -> endsEarly(other.kind(), node, parent)));
+                .anyMatch(one -> one.nodes().stream().anyMatch(endsEarly(one, parent)));
     }
 
-    private static boolean endsEarly(Kind kind, CallNode node, CallNode parent) {
-        return (kind == Kind.ERRORS && (node == parent || node.isBelow(parent)))
-                || (kind == Kind.FEWER_CALLS && node.parent().isBelow(parent));
+    private static Predicate<CallNode> endsEarly(Difference difference, CallNode parent) {
+        Kind kind = difference.kind();
+        return node ->
+                (kind == Kind.ERRORS && (node == parent || node.isBelow(parent)))
+                        || (kind == Kind.FEWER_CALLS && node.parent().isBelow(parent));
     }
 }

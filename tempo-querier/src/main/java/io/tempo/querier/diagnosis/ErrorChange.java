@@ -37,11 +37,12 @@ final class ErrorChange {
      */
     static Optional<Difference> of(OperationNodes operation, ToDoubleFunction<Operation> traffic) {
         OperationNodes nodes =
-                operation.where(
-                        node ->
-                                !node.allVisits(CURRENT).isEmpty()
-                                        && (node.root().isOnBothSides(RankScore.MIN_VALUES)
-                                                || isNewAndFails(node)));
+                operation
+                        .where(node -> !node.allVisits(CURRENT).isEmpty())
+                        .where(
+                                node ->
+                                        node.root().isOnBothSides(RankScore.MIN_VALUES)
+                                                || isNewAndFails(node));
         double before = share(nodes, BASELINE, Visit::isOrigin);
         double after = share(nodes, CURRENT, Visit::isOrigin);
         double failed =
@@ -55,17 +56,13 @@ final class ErrorChange {
         }
         List<Visit> changed =
                 visits(nodes, CURRENT)
-                        .filter(
-                                visit ->
-                                        visit.isOrigin() == more
-                                                && (!harms || visit.mayHarm() == more))
+                        .filter(visit -> visit.isOrigin() == more)
+                        .filter(visit -> !harms || visit.mayHarm() == more)
                         .toList();
         // Refusals must not hide the failures of the same operation.
         List<Visit> unrefused = changed.stream().filter(visit -> !isRefused(visit)).toList();
-        boolean hasBoth =
-                more
-                        && Math.min(unrefused.size(), changed.size() - unrefused.size())
-                                >= RankScore.MIN_EVENTS;
+        int refused = changed.size() - unrefused.size();
+        boolean hasBoth = more && Math.min(unrefused.size(), refused) >= RankScore.MIN_EVENTS;
         Optional<Visit> example = Visit.typical(hasBoth ? unrefused : changed);
         boolean isNew =
                 nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());

@@ -141,20 +141,13 @@ final class ErrorGroup {
     /** The TraceQL filter for its spans. */
     String filter() {
         if (lacksRoute()) {
-            return mostFrequent(
+            String any =
+                    anyOf(
                             one ->
                                     Operations.condition(
-                                            one.error().getServiceName(), one.error().getName()))
-                    .stream()
-                    .limit(MAX_WITHOUT_ROUTE)
-                    .map(Map.Entry::getKey)
-                    .collect(
-                            Collectors.joining(
-                                    ") || (",
-                                    "{ "
-                                            + SpanOutcome.REFUSED.condition()
-                                            + " && kind = server && ((",
-                                    ")) }"));
+                                            one.error().getServiceName(), one.error().getName()),
+                            MAX_WITHOUT_ROUTE);
+            return "{ " + SpanOutcome.REFUSED.condition() + " && kind = server && (" + any + ") }";
         }
         TraceCause error = occurrences().iterator().next().error();
         List<String> conditions =
@@ -173,10 +166,14 @@ final class ErrorGroup {
 
     /** The TraceQL filter for all requests like those that have the error most often. */
     String requestFilter() {
-        return mostFrequent(one -> one.request().nameCondition()).stream()
-                .limit(MAX_ROOTS)
+        return "{ " + anyOf(one -> one.request().nameCondition(), MAX_ROOTS) + " }";
+    }
+
+    private String anyOf(Function<Occurrence, String> condition, int most) {
+        return mostFrequent(condition).stream()
+                .limit(most)
                 .map(Map.Entry::getKey)
-                .collect(Collectors.joining(") || (", "{ (", ") }"));
+                .collect(Collectors.joining(") || (", "(", ")"));
     }
 
     /** Where it is counted. */
@@ -201,15 +198,9 @@ final class ErrorGroup {
         String peer = peers.size() == 1 ? peers.getFirst().getKey() : key.peer();
         List<Map.Entry<String, Double>> owners = mostFrequent(one -> one.error().getServiceName());
         LongSummaryStatistics ends =
-                newest.stream()
-                        .flatMapToLong(Occurrence::endsMillis)
-                        .map(
-                                end ->
-                                        Math.clamp(
-                                                end,
-                                                1000 * selection.startSeconds(),
-                                                1000 * selection.endSeconds() + 999))
-                        .summaryStatistics();
+                newest.stream().flatMapToLong(Occurrence::endsMillis).summaryStatistics();
+        long first = 1000 * selection.startSeconds();
+        long last = 1000 * selection.endSeconds() + 999;
         return new ErrorReport.Group(
                 key.id(),
                 owners.size() == 1 ? services.apply(owners.getFirst().getKey()) : "",
@@ -231,8 +222,8 @@ final class ErrorGroup {
                 Count.of(occurrences()).isEstimate(),
                 trend,
                 counts,
-                ends.getMin(),
-                ends.getMax(),
+                Math.clamp(ends.getMin(), first, last),
+                Math.clamp(ends.getMax(), first, last),
                 selection.spans(filter()).query(),
                 mostFrequent(Occurrence::root).stream().limit(MAX_ROOTS).map(this::root).toList(),
                 newest.stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());

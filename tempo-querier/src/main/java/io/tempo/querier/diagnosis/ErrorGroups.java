@@ -33,6 +33,10 @@ public final class ErrorGroups {
      */
     private static final int MAX_MESSAGES_APART = 8;
 
+    private static final Comparator<ErrorReport.Group> NEWS_FIRST =
+            Comparator.comparing(ErrorReport.Group::noise)
+                    .thenComparing(one -> one.trend().isEmpty());
+
     private final Population population;
     private final Occurrences errors;
     private final List<ErrorGroup> groups;
@@ -64,8 +68,11 @@ public final class ErrorGroups {
     /** All groups of a population that has counted its errors, without their trends. */
     public static List<ErrorReport.Group> groupsOf(Population population)
             throws InterruptedException {
-        return new ErrorGroups(population)
-                .groups.stream().map(new ErrorTimeline(population, false)::describe).toList();
+        return new ErrorGroups(population).described(false);
+    }
+
+    private List<ErrorReport.Group> described(boolean withTrends) throws InterruptedException {
+        return groups.stream().map(new ErrorTimeline(population, withTrends)::describe).toList();
     }
 
     /** Who is hit by the group with an id; empty if there is no such group. */
@@ -122,16 +129,8 @@ public final class ErrorGroups {
     private ErrorReport report() throws InterruptedException {
         Count total = errors.count(_ -> true);
         int examined = errors.traces().size();
-        List<ErrorReport.Group> described =
-                groups.isEmpty()
-                        ? List.of()
-                        : groups.stream()
-                                .map(new ErrorTimeline(population, true)::describe)
-                                .sorted(
-                                        Comparator.comparing(ErrorReport.Group::noise)
-                                                .thenComparing(group -> group.trend().isEmpty()))
-                                .limit(MAX_GROUPS)
-                                .toList();
+        List<ErrorReport.Group> described = groups.isEmpty() ? List.of() : described(true);
+        described = described.stream().sorted(NEWS_FIRST).limit(MAX_GROUPS).toList();
         return new ErrorReport(
                 errors.count(Outcome.FAILED).rounded(),
                 errors.count(Outcome.REFUSED).rounded(),

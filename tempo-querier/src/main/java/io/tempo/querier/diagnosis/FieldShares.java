@@ -174,11 +174,6 @@ final class FieldShares {
 
     /** "" for values that do not name anybody, such as floats and arrays. */
     private static String textOf(AnyValue value) {
-        if (value.hasIntValue()) {
-            return Long.toString(value.getIntValue());
-        }
-        return value.hasBoolValue()
-                ? Boolean.toString(value.getBoolValue())
-                : value.getStringValue();
+        return value.hasDoubleValue() || value.hasArrayValue() ? "" : OperationValues.textOf(value);
     }
 }

@@ -92,6 +92,11 @@ public final class Figures {
         return (millis < 0 ? "−" : "+") + duration(Math.abs(millis));
     }
 
+    /** Such as "1.5 → 12". */
+    public static String change(double before, double after) {
+        return number(before) + " → " + number(after);
+    }
+
     /** Never 100% for less than all. */
     public static String percent(double share) {
         return (share < 1 && share > 0.99 ? "99" : number(100 * share)) + "%";

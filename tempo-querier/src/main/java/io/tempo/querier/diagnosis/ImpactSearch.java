@@ -97,10 +97,7 @@ final class ImpactSearch {
         for (FieldRole role : List.of(FieldRole.TENANT, FieldRole.USER, FieldRole.POD)) {
             fields.stream()
                     .filter(field -> field.role().equals(role.word()))
-                    .filter(
-                            field ->
-                                    role != FieldRole.POD
-                                            || field.service().equals(group.service()))
+                    .filter(one -> role != FieldRole.POD || one.service().equals(group.service()))
                     .findFirst()
                     .filter(field -> !field.distinctive() || field.distinct() > 1)
                     .map(field -> Figures.count(field.distinct(), role.word()))

@@ -224,7 +224,7 @@ public record OperationValues(
                 spans);
     }
 
-    private static String textOf(AnyValue value) {
+    static String textOf(AnyValue value) {
         return switch (value.getValueCase()) {
             case INT_VALUE -> Long.toString(value.getIntValue());
             case DOUBLE_VALUE -> Double.toString(value.getDoubleValue());

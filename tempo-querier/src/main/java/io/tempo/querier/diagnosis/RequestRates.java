@@ -4,6 +4,7 @@ import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
 import io.tempo.core.census.Tally;
+import io.tempo.querier.diagnosis.Difference.Kind;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -34,25 +35,18 @@ final class RequestRates {
         for (CallNode root : tree.nodes().stream().filter(CallNode::isRoot).toList()) {
             double later = evidence(root, CURRENT, current);
             double earlier = evidence(root, BASELINE, baseline);
-            double exposure =
-                    now
-                            * share(later, root, CURRENT, current)
-                            / (then * share(earlier, root, BASELINE, baseline));
+            double seenThen = then * share(earlier, root, BASELINE, baseline);
+            double exposure = now * share(later, root, CURRENT, current) / seenThen;
             double before = root.totalRequests(BASELINE) / then;
             double after = root.totalRequests(CURRENT) / now;
             if (Math.abs(RankScore.growth(later, earlier, exposure)) >= SIGNIFICANT
                     && Figures.differ(before, after, MIN_FACTOR)) {
                 found.add(
                         new Difference(
-                                after > before
-                                        ? Difference.Kind.MORE_CALLS
-                                        : Difference.Kind.FEWER_CALLS,
+                                after > before ? Kind.MORE_CALLS : Kind.FEWER_CALLS,
                                 List.of(root),
                                 root.operation().service(),
-                                Figures.number(before)
-                                        + " → "
-                                        + Figures.number(after)
-                                        + " requests a minute",
+                                Figures.change(before, after) + " requests a minute",
                                 before,
                                 after,
                                 0,

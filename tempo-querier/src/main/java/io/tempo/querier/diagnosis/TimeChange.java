@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.DoubleStream;
 
 /** Tests whether a time of an operation changed: its median, or its share of slow calls. */
 final class TimeChange {
@@ -70,14 +71,12 @@ final class TimeChange {
 
     private static Optional<Difference> find(
             OperationNodes operation, Measure measure, boolean needsProof) {
+        Predicate<CallNode> hasTime =
+                node -> node.sum(CURRENT, measure::of) + node.sum(BASELINE, measure::of) > 0;
         OperationNodes nodes =
-                operation.where(
-                        node ->
-                                node.isOnBothSides(1)
-                                        && (measure == Measure.SELF
-                                                || node.sum(CURRENT, measure::of)
-                                                                + node.sum(BASELINE, measure::of)
-                                                        > 0));
+                operation
+                        .where(node -> node.isOnBothSides(1))
+                        .where(node -> measure == Measure.SELF || hasTime.test(node));
         if (nodes.requests(CURRENT) < 2) {
             return Optional.empty();
         }
@@ -86,27 +85,23 @@ final class TimeChange {
     }
 
     private Optional<Difference> ofMedian() {
-        double[] shifts =
-                nodes.nodes().stream()
-                        .flatMapToDouble(
-                                node -> {
-                                    double usual = Figures.median(times(node, BASELINE));
-                                    return Arrays.stream(times(node, CURRENT)).map(t -> t - usual);
-                                })
-                        .toArray();
+        double[] shifts = nodes.nodes().stream().flatMapToDouble(this::shifts).toArray();
         double after = Math.max(0, before + Figures.median(shifts));
+        double large = Math.max(MIN_MILLIS, LARGE_SHARE_OF_REQUEST * nodes.requestMillis());
         boolean isLarge =
                 Figures.differ(before, after, MIN_FACTOR)
                         || (measure == Measure.SELF
-                                && Math.abs(after - before) * calls(BASELINE)
-                                        >= Math.max(
-                                                MIN_MILLIS,
-                                                LARGE_SHARE_OF_REQUEST * nodes.requestMillis()));
+                                && Math.abs(after - before) * calls(BASELINE) >= large);
         if (!isLarge || !isConfirmed(ranks, after - before)) {
             return Optional.empty();
         }
-        return difference(
-                after, 1, Figures.gap(before, after), "", nodes.nodes().getFirst().visits(CURRENT));
+        List<Visit> examples = nodes.nodes().getFirst().visits(CURRENT);
+        return difference(after, 1, Figures.gap(before, after), "", examples);
+    }
+
+    private DoubleStream shifts(CallNode node) {
+        double usual = Figures.median(times(node, BASELINE));
+        return Arrays.stream(times(node, CURRENT)).map(time -> time - usual);
     }
 
     private Optional<Difference> ofSlowCalls() {

@@ -396,7 +396,7 @@ public final class Incidents {
             return;
         }
         String service = series.shownServices().apply(jump.key.service());
-        String rates = Figures.number(before) + " → " + Figures.number(inside);
+        String rates = Figures.change(before, inside);
         String text = "%s %s: %s requests a minute".formatted(service, jump.key.operation(), rates);
         for (Found cause : found) {
             if (cause.period.resembles(period) && !cause.incident.kind().equals("failing")) {

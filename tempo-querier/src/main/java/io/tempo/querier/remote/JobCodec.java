@@ -187,6 +187,7 @@ final class JobCodec {
                         .setWindow(window(task))
                         .setFilter(task.filter().text())
                         .setLimitPerScope(task.limitPerScope())
+                        .setWithoutIndex(!task.usesIndex())
                         .setMaxBytes(task.maxBytes());
         task.scopes().forEach(scope -> names.addScopes(name(scope)));
         return names.build();
@@ -317,7 +318,7 @@ final class JobCodec {
                 message.getMaxBytes(),
                 message.getWindow().getStartNanos(),
                 message.getWindow().getEndNanos(),
-                true);
+                !message.getWithoutIndex());
     }
 
     private static TagValuesTask values(TagValuesMessage message) {

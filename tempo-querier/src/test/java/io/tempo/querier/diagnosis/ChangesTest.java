@@ -41,7 +41,7 @@ class ChangesTest {
         return source
                 .ask(
                         traces ->
-                                Changes.between(
+                                SpanSource.changes(
                                         traces,
                                         Selection.of("", NOW, NOW + 99),
                                         Selection.of("", BEFORE, BEFORE + 99),
@@ -80,7 +80,7 @@ class ChangesTest {
         ChangeReport report =
                 source.ask(
                         traces ->
-                                Changes.between(
+                                SpanSource.changes(
                                         traces,
                                         Selection.of("", NOW, NOW + 99),
                                         Selection.of("", BEFORE, BEFORE + 99),
@@ -281,7 +281,7 @@ class ChangesTest {
         assertThat(
                         source.ask(
                                         traces ->
-                                                Changes.between(
+                                                SpanSource.changes(
                                                         traces,
                                                         Selection.of(
                                                                 "{ duration > 500ms }",

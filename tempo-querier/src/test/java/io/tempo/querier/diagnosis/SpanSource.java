@@ -207,4 +207,10 @@ final class SpanSource {
             throw new AssertionError(e);
         }
     }
+
+    static ChangeReport changes(
+            TraceSource source, Selection current, Selection baseline, boolean withAttributes)
+            throws InterruptedException {
+        return new Changes(source, current, baseline).report(withAttributes, false);
+    }
 }

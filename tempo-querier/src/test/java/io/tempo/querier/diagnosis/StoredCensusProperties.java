@@ -112,7 +112,7 @@ class StoredCensusProperties {
         ChangeReport changes =
                 source.ask(
                         traces ->
-                                Changes.between(
+                                SpanSource.changes(
                                         traces,
                                         RANGE,
                                         Selection.of("", BEFORE - 1, BEFORE + 98),
@@ -166,7 +166,7 @@ class StoredCensusProperties {
         ChangeReport changes =
                 source.ask(
                         traces ->
-                                Changes.between(
+                                SpanSource.changes(
                                         traces,
                                         RANGE,
                                         Selection.of("", BEFORE - 1, BEFORE + 98),
@@ -232,7 +232,7 @@ class StoredCensusProperties {
         assertThat(
                         source.ask(
                                         traces ->
-                                                Changes.between(
+                                                SpanSource.changes(
                                                         traces, spring, spring.before(100), false))
                                 .current()
                                 .failedShare())
@@ -417,7 +417,7 @@ class StoredCensusProperties {
         ChangeReport changes =
                 source.ask(
                         traces ->
-                                Changes.between(
+                                SpanSource.changes(
                                         traces,
                                         RANGE,
                                         Selection.of("", BEFORE - 1, BEFORE + 98),
