@@ -66,10 +66,18 @@ record JvmOptions(List<String> given, List<String> inherited) {
 
     /**
      * G1 takes memory from the system as the live data grows, and returns it when the server is idle.
-     * It also frees large columns without moving them, so its pauses do not grow with the heap. By default it would keep two fifths of the heap free, however seldom it collects; at full rate the time that collections take makes the heap grow.
+     * It also frees large columns without moving them, so its pauses do not grow with the heap.
+     * By default it would keep two fifths of the heap free, however seldom it collects; at full
+     * rate the time that collections take makes the heap grow.
      */
     private static final List<String> GROWING_HEAP =
-            List.of("-XX:+UseG1GC", "-XX:GCTimeRatio=9", "-XX:InitiatingHeapOccupancyPercent=70", "-XX:MaxTenuringThreshold=1", "-XX:G1PeriodicGCInterval=60000", "-XX:MinHeapFreeRatio=20");
+            List.of(
+                    "-XX:+UseG1GC",
+                    "-XX:GCTimeRatio=9",
+                    "-XX:InitiatingHeapOccupancyPercent=70",
+                    "-XX:MaxTenuringThreshold=1",
+                    "-XX:G1PeriodicGCInterval=60000",
+                    "-XX:MinHeapFreeRatio=20");
 
     /** Up to this size the parallel collector is used, which needs less memory beside the heap. */
     private static final long SMALL_HEAP_MEGABYTES = 1024;

@@ -669,7 +669,10 @@ final class LiveTenant {
         }
     }
 
-    /** As {@link #open}, of all sections. With many spans in memory, queries that begin together get the same snapshots, and so share their tables. */
+    /**
+     * As {@link #open}, of all sections. With many spans in memory, queries that begin together get
+     * the same snapshots, and so share their tables.
+     */
     RecentView openShared(List<String> missing) {
         Supplier<RecentView> view = () -> open(_ -> false, missing);
         return memoryBytes < SHARED_BYTES ? view.get() : openings.run(SHARING_WAIT, view);

@@ -15,6 +15,7 @@ import io.tempo.querier.job.SearchTask;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -22,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -90,10 +90,13 @@ final class WholeTraces {
                 if (places.size() > 1 || !joinsRecent) {
                     whole.put(trace.getKey(), new ArrayList<>());
                     for (PlaceShare place : places) {
-                        ofBatch.computeIfAbsent(place, _ -> new ArrayList<>()).add(trace.getKey()); } } }
-                        for (PlaceShare share : withChains(ofBatch, near)) {
-                            byPlace.merge(share.with(TraceIds.NONE), share.traces(), (a, b) -> a.union(b));
-                        }
+                        ofBatch.computeIfAbsent(place, _ -> new ArrayList<>()).add(trace.getKey());
+                    }
+                }
+            }
+            for (PlaceShare share : withChains(ofBatch, near)) {
+                byPlace.merge(share.with(TraceIds.NONE), share.traces(), (a, b) -> a.union(b));
+            }
         }
         List<PlaceShare> shares = new ArrayList<>();
         byPlace.forEach((place, ids) -> shares.add(place.with(ids)));
@@ -143,14 +146,24 @@ final class WholeTraces {
     }
 
     /** The parts that were found in the near places, and those that follow from them. */
-    private List<PlaceShare> withChains(Map<PlaceShare, List<TraceId>> found, List<TraceLookup.Places> near) throws InterruptedException {
+    private List<PlaceShare> withChains(
+            Map<PlaceShare, List<TraceId>> found, List<TraceLookup.Places> near)
+            throws InterruptedException {
         List<PlaceShare> parts = new ArrayList<>();
         found.forEach((place, ids) -> parts.add(place.with(TraceIds.of(ids))));
-        Set<Object> searched = near.stream().flatMap(some -> some.blocks().stream().map(block -> PlaceShare.of(some.sources().tenant(), block).key())).collect(Collectors.toSet());
+        Set<Object> searched = new HashSet<>();
+        near.forEach(some -> some.blocks().forEach(block -> searched.add(placeOf(block).key())));
         parts.forEach(part -> searched.add(part.key()));
         // The times of a live-store's spans are not known here.
-        parts.addAll(ChainLookup.follow(session, parts.stream().filter(part -> part.place().partitionCount() == 0).toList(), session.blocks().stream().map(block -> PlaceShare.of(new TenantId(block.tenantId()), block)), searched));
+        List<PlaceShare> timed =
+                parts.stream().filter(part -> part.place().partitionCount() == 0).toList();
+        Stream<PlaceShare> blocks = session.blocks().stream().map(WholeTraces::placeOf);
+        parts.addAll(ChainLookup.follow(session, timed, blocks, searched));
         return parts;
+    }
+
+    private static PlaceShare placeOf(BlockMeta block) {
+        return PlaceShare.of(new TenantId(block.tenantId()), block);
     }
 
     private static boolean mayBeSplit(List<TraceLookup.Places> places) {

@@ -55,7 +55,8 @@ public final class Incidents {
     private static final Set<String> WORSE = Set.of("errors", "slower", "more_calls");
 
     private static final Comparator<Suspect> BY_HARM =
-            Comparator.comparing(Suspect::failsRequests).thenComparing(one -> one.period().score());
+            Comparator.comparing(Suspect::failsRequests)
+                    .thenComparingDouble(one -> one.period().score());
 
     private final TraceSource source;
     private final Selection selection;
@@ -112,7 +113,7 @@ public final class Incidents {
         long step = 1000 * plan.stepSeconds();
         Comparator<Incident> order =
                 Comparator.comparing(Incident::ongoing)
-                        .thenComparing(one -> one.endUnixMs() / step);
+                        .thenComparingLong(one -> one.endUnixMs() / step);
         List<Incident> sorted =
                 found.stream().map(Found::incident).sorted(order.reversed()).toList();
         Comparison first = withChanges && !sorted.isEmpty() ? sorted.getFirst().compared() : null;

@@ -21,9 +21,6 @@ final class Releases {
 
     private static final String VERSION = "resource.service.version";
     private static final String SERVICE = "span:service";
-    private static final String VERSIONS =
-            "{ (kind = server || kind = consumer || nestedSetParent < 0) && %s != nil%s }"
-                    + " | count_over_time() by (%s, %s) with (join=false)";
 
     /** With or without ".name", as the conventions have had both. */
     private static final String ENVIRONMENT = "resource.deployment.environment";
@@ -49,7 +46,10 @@ final class Releases {
             throws InterruptedException {
         String environment = environmentIn(shared);
         if (!versionsByCondition.containsKey(environment)) {
-            String query = VERSIONS.formatted(VERSION, environment, SERVICE, VERSION);
+            String spans = "(kind = server || kind = consumer || nestedSetParent < 0)";
+            String query =
+                    "{ %s && %s != nil%s } | count_over_time() by (%s, %s) with (join=false)"
+                            .formatted(spans, VERSION, environment, SERVICE, VERSION);
             versionsByCondition.put(environment, source.metrics(query, axis).series());
         }
         List<Series> own = new ArrayList<>(versionsByCondition.get(environment));

@@ -11,6 +11,7 @@ import io.tempo.core.columns.SpanParents;
 import io.tempo.core.jobs.OutlineAnswer;
 import io.tempo.core.jobs.OutlineColumn;
 import io.tempo.core.jobs.SpanPlace;
+import io.tempo.core.model.LittleEndian;
 import io.tempo.core.model.SeededHash;
 
 import java.util.Arrays;
@@ -73,7 +74,10 @@ public final class TraceOutline {
     /** The other columns: which of the combinations. */
     private int[] common = new int[64];
 
-    private NumberTuples combinations = new NumberTuples(COMMON);
+    /** Each is the bytes of its numbers. The dictionary's id 0 is for the empty string. */
+    private ByteDictionary combinations = new ByteDictionary(16);
+
+    private final byte[] combinationBytes = new byte[Integer.BYTES * COMMON];
     private ByteDictionary texts = new ByteDictionary();
     private int count;
 
@@ -116,12 +120,24 @@ public final class TraceOutline {
 
     /** How many combinations of a service, name, kind, status and numbers of events and links. */
     public int combinationCount() {
-        return combinations.size();
+        return combinations.size() - 1;
     }
 
     /** The value of a combination in a column from {@link Column#SERVICE} on. */
     public int combination(int id, Column column) {
-        return combinations.value(id, column.ordinal() - OWN);
+        return value(id, column.ordinal() - OWN);
+    }
+
+    private int value(int id, int index) {
+        ByteStrings all = combinations.strings();
+        return LittleEndian.getInt(all.bytes(), all.offset(id + 1) + Integer.BYTES * index);
+    }
+
+    private int combinationOf(int[] tuple) {
+        for (int i = 0; i < COMMON; i++) {
+            LittleEndian.putInt(combinationBytes, Integer.BYTES * i, tuple[i]);
+        }
+        return combinations.intern(combinationBytes) - 1;
     }
 
     /** Names of services and spans. */
@@ -160,7 +176,7 @@ public final class TraceOutline {
             tuple[3] = c.spanStatusCode[span];
             tuple[4] = c.spanEventStart[span + 1] - c.spanEventStart[span];
             tuple[5] = c.spanLinkStart[span + 1] - c.spanLinkStart[span];
-            common[count] = combinations.intern(tuple);
+            common[count] = combinationOf(tuple);
             count++;
         }
         isArranged = false;
@@ -190,7 +206,7 @@ public final class TraceOutline {
     private void append(TraceOutline other, int from, int to) {
         ByteStrings strings = other.texts();
         int[] textIds = new int[strings.size()]; // ids plus one
-        int[] ids = new int[other.combinations.size()]; // ids plus one
+        int[] ids = new int[other.combinationCount()]; // ids plus one
         int[] tuple = new int[COMMON];
         reserve(to - from);
         for (int c = 0; c < OWN; c++) {
@@ -200,10 +216,10 @@ public final class TraceOutline {
             int id = other.common[span];
             if (ids[id] == 0) {
                 for (int i = 0; i < COMMON; i++) {
-                    int value = other.combinations.value(id, i);
+                    int value = other.value(id, i);
                     tuple[i] = isText(COLUMNS[OWN + i]) ? intern(strings, value, textIds) : value;
                 }
-                ids[id] = combinations.intern(tuple) + 1;
+                ids[id] = combinationOf(tuple) + 1;
             }
             common[count++] = ids[id] - 1;
         }
@@ -345,12 +361,12 @@ public final class TraceOutline {
         }
         int[] tuple = new int[COMMON];
         for (int i = 0; i < COMMON; i++) {
-            int own = combinations.value(common[first], i);
-            int added = combinations.value(common[later], i);
+            int own = value(common[first], i);
+            int added = value(common[later], i);
             boolean keeps = isText(COLUMNS[OWN + i]) ? texts().length(own) > 0 : own >= added;
             tuple[i] = keeps ? own : added;
         }
-        common[first] = combinations.intern(tuple);
+        common[first] = combinationOf(tuple);
     }
 
     private int compare(int a, int b) {
@@ -401,14 +417,14 @@ public final class TraceOutline {
     }
 
     private int endOfMessage(int first, long maxBytes) {
-        int[] sizes = new int[combinations.size()];
+        int[] sizes = new int[combinationCount()];
         boolean[] sent = new boolean[texts().size()];
         long bytes = 0;
         for (int span = first; span < count; span++) {
             int id = common[span];
             if (sizes[id] == 0) {
                 for (int i = 0; i < COMMON; i++) {
-                    int value = combinations.value(id, i);
+                    int value = value(id, i);
                     sizes[id] += CodedOutputStream.computeUInt32SizeNoTag(value);
                     if (isText(COLUMNS[OWN + i]) && !sent[value]) {
                         sent[value] = true;
@@ -469,7 +485,7 @@ public final class TraceOutline {
                 int value = (int) message.getColumns(OWN + i).getValues(span);
                 tuple[i] = isText(COLUMNS[OWN + i]) ? textIds[value] : value;
             }
-            outline.common[span] = outline.combinations.intern(tuple);
+            outline.common[span] = outline.combinationOf(tuple);
         }
         outline.count = spans;
         outline.isArranged = false;

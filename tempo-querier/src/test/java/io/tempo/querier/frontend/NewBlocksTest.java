@@ -215,7 +215,7 @@ final class NewBlocksTest {
             MetricsAnswer answer = metrics(server, query);
             assertThat(answer.work().work().steps()).containsOnlyKeys("narrowed by span.user");
             assertThat(Arrays.stream(answer.series().getFirst().values()).sum())
-                    .isEqualTo(20_000 / 110);
+                    .isEqualTo(Math.floorDiv(20_000, 110));
         }
     }
 

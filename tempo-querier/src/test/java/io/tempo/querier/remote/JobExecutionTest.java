@@ -7,17 +7,21 @@ import io.tempo.core.index.search.Stripes;
 import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.jobs.RecentJobOutcome;
+import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.Test;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 
 /** What a querier says of jobs that it could not do. */
@@ -68,6 +72,18 @@ final class JobExecutionTest {
             Scope scope = new Scope.StoredBlock(meta, 1, 2, stripes);
             Job job = new Job(new TenantId("t"), new Task.FindTraces(List.of()), scope);
             assertThat(JobCodec.decode(JobCodec.encode(job)).scope()).isEqualTo(scope);
+        }
+    }
+
+    @Test
+    void aJobForTagNamesSaysWhetherItUsesIndexes() {
+        for (boolean usesIndex : List.of(true, false)) {
+            TagNamesTask task =
+                    new TagNamesTask(
+                            Set.of(AttributeScope.SPAN), SpanFilter.ALL, 0, 0, 1, 2, usesIndex);
+            Job job = new Job(new TenantId("t"), task, new Scope.Places(List.of(), List.of()));
+            TagNamesTask decoded = (TagNamesTask) JobCodec.decode(JobCodec.encode(job)).task();
+            assertThat(decoded.usesIndex()).isEqualTo(usesIndex);
         }
     }
 

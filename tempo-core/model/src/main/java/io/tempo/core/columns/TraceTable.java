@@ -150,7 +150,10 @@ public interface TraceTable {
         return numbers(NumberField.SPAN_START);
     }
 
-    /** Whether each span counts as a trace of its own, so that a trace's id may occur many times. For a query {@code A > B}, such a table has only the children of {@code A}. */
+    /**
+     * Whether each span counts as a trace of its own, so that a trace's id may occur many times.
+     * For a query {@code A > B}, such a table has only the children of {@code A}.
+     */
     default boolean isFlat() {
         return false;
     }
