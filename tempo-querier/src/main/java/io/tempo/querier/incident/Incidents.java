@@ -247,8 +247,12 @@ public final class Incidents {
      * sample of the selection, or all traces; the comparison tells how many the selection has.
      */
     private long requestsOf(Suspect suspect, ChangeReport.Side compared, long millis) {
-        if (suspect.error().isPresent() || population.isCounted()) {
+        if (population.isCounted()) {
             return suspect.inside();
+        }
+        if (suspect.error().isPresent()) {
+            return Count.of((double) suspect.inside(), !suspect.error().get().estimated())
+                    .rounded();
         }
         // The last second of a side is included.
         double traces =

@@ -166,6 +166,28 @@ class IncidentProperties {
     }
 
     @Example
+    void theEstimatedErrorsOfAQueryAreRoundedLikeTheirGroup() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int step = 0; step < 16; step++) {
+            int failed = step >= 8 && step < 13 ? 247 : 0;
+            source.add(1200 + 60 * step, 500 - failed, server("shop", 5))
+                    .add(1200 + 60 * step, failed, server("shop", 5).failing("sold out"));
+        }
+        Selection shop = Selection.of("{ resource.service.name = `shop` }", 1200, 1199 + 16 * 60);
+
+        IncidentReport report =
+                source.inBlocks(_ -> 0).ask(traces -> Incidents.find(traces, shop, 60, false));
+
+        assertThat(report.incidents())
+                .singleElement()
+                .satisfies(
+                        one -> {
+                            assertThat(one.estimated()).isTrue();
+                            assertThat(one.requests()).isEqualTo(1200);
+                        });
+    }
+
+    @Example
     void anIncidentHidesNoneInTheNextStep() throws Exception {
         SpanSource source = new SpanSource();
         for (int step = 0; step < 20; step++) {
