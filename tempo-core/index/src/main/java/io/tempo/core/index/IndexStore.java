@@ -369,6 +369,16 @@ public final class IndexStore {
         return IndexCatalog.of(entries);
     }
 
+    /** Whether a file has an earlier version of the format; false if it cannot be read. */
+    public boolean hasEarlierVersion(IndexEntry file) {
+        try {
+            open(file);
+            return false;
+        } catch (IOException e) {
+            return e instanceof IndexVersionException version && version.isEarlier();
+        }
+    }
+
     private IndexEntry checked(IndexEntry index) {
         try {
             return new IndexEntry(
