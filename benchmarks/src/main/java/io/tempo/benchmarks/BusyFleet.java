@@ -1,5 +1,8 @@
 package io.tempo.benchmarks;
 
+import static io.tempo.core.load.FleetSpans.PODS;
+
+import io.tempo.core.load.FleetSpans;
 import io.tempo.core.otlp.ProtoWriter;
 
 import java.time.Duration;
@@ -10,14 +13,11 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The traffic of 30 services in 300 pods, as a collector passes it on. A trace has about 27 spans
- * of 1 kB, each with 20 attributes and 25 of its resource; one span in 50 fails, with a stack trace
- * of 4 kB. Each pod exports on its own, so the parts of a trace arrive apart. Not thread-safe.
+ * The {@link FleetSpans} on a timeline, at any rate. A trace has about 27 spans. Each pod exports
+ * on its own, so the parts of a trace arrive apart. Not thread-safe.
  */
 final class BusyFleet {
 
-    private static final int PODS = 300;
-    private static final int PODS_PER_SERVICE = 10;
     private static final int MAX_DEPTH = 3;
 
     private final SplittableRandom random;
@@ -57,7 +57,7 @@ final class BusyFleet {
         this.nanosPerSpan = Math.max(1, length.toNanos() / spans);
         this.exportNanos = exportInterval.toNanos();
         for (int pod = 0; pod < PODS; pod++) {
-            pods.add(new Pod(texts.resource(pod / PODS_PER_SERVICE)));
+            pods.add(new Pod(texts.resource(pod)));
         }
     }
 
@@ -107,7 +107,9 @@ final class BusyFleet {
     private long add(Pod pod, FleetSpans.Role role, long parent, long start, long duration) {
         pod.spans++;
         madeSpans++;
-        return texts.write(pod.pending, role, parent, start, start + duration);
+        long id = random.nextLong() | 1;
+        texts.write(pod.pending, role, id, parent, start, start + duration);
+        return id;
     }
 
     private Request export(Pod pod, long dueNanos) {

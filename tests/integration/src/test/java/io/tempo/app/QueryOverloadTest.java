@@ -47,15 +47,15 @@ final class QueryOverloadTest {
     private static final List<String> QUERIES =
             List.of(
                     COMPARE,
-                    METRICS + TestTempo.encode("{} | count_over_time() by (span.request.id)"),
+                    METRICS + TestTempo.encode("{} | count_over_time() by (span.url.full)"),
                     METRICS
                             + TestTempo.encode(
                                     "{} | histogram_over_time(duration) by"
                                             + " (resource.k8s.pod.name)"),
                     "/api/search?limit=2000&spss=100&q="
                             + TestTempo.encode("{} | select(span.url.full, span.db.query.text)"),
-                    "/api/search?q=" + TestTempo.encode("{ words(\"user-4711 orders\") }"),
-                    "/api/v2/search/tag/span.request.id/values?q="
+                    "/api/search?q=" + TestTempo.encode("{ words(\"u-4711 orders\") }"),
+                    "/api/v2/search/tag/span.url.full/values?q="
                             + TestTempo.encode("{ kind = server }"),
                     "/api/errors?q=",
                     "/api/changes?q=");

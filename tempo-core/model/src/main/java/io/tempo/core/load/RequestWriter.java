@@ -88,16 +88,16 @@ abstract class RequestWriter implements RequestSource {
         attribute("network.protocol.version", "1.1");
     }
 
-    /** Marks the span as failed, with an exception event. */
-    final void exception(long timeNanos, String stackTrace) {
-        fields.exception(timeNanos, "java.io.IOException", "stacktrace", stackTrace);
-        fields.fail("");
-    }
-
     final void endSpan(long endNanos, long durationNanos) {
         fields.times(endNanos - durationNanos, endNanos);
         out.end(span);
         spans++;
+    }
+
+    /** Counts a span that the caller encodes itself, and returns the scope to append it to. */
+    final ProtoWriter addSpan() {
+        spans++;
+        return out;
     }
 
     /** A random number from 0 to {@code bound - 1}, from the request's own sequence. */

@@ -1,8 +1,7 @@
-package io.tempo.benchmarks;
+package io.tempo.core.load;
 
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
-import io.tempo.core.load.SpanWriter;
 import io.tempo.core.otlp.ProtoWriter;
 
 import java.util.HexFormat;
@@ -10,10 +9,17 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** Encodes the resources and spans of the {@link BusyFleet} as OTLP. Not thread-safe. */
-final class FleetSpans {
+/**
+ * Encodes the pods and spans of a fleet of 30 services as OTLP. A pod has 25 attributes, and a span
+ * has 20, in about 1 kB. One span in 50 fails, with a stack trace of 4 kB. Not thread-safe.
+ */
+public final class FleetSpans {
 
-    enum Role {
+    public static final int PODS = 300;
+    private static final int PODS_PER_SERVICE = 10;
+
+    /** What a span does. */
+    public enum Role {
         HANDLER,
         CALL,
         QUERY,
@@ -27,7 +33,7 @@ final class FleetSpans {
             "id status total created_at updated_at owner_id region currency version quantity sku email note"
                     .split(" ", -1);
 
-    private final SplittableRandom random;
+    private SplittableRandom random;
     private final byte[] traceId = new byte[16];
     private final ProtoWriter ofTrace = new ProtoWriter(256);
     private final ProtoWriter ofClient = new ProtoWriter(256);
@@ -37,12 +43,18 @@ final class FleetSpans {
 
     private SpanWriter fields;
 
-    FleetSpans(SplittableRandom random) {
+    public FleetSpans(SplittableRandom random) {
         this.random = random;
     }
 
-    /** A new pod of a service. */
-    byte[] resource(int number) {
+    /** Draws the further values from a sequence of their own. */
+    void reseed(long seed) {
+        random = new SplittableRandom(seed);
+    }
+
+    /** Draws the Resource of a pod, from 0 to {@link #PODS}, exclusive. */
+    public byte[] resource(int podNumber) {
+        int number = podNumber / PODS_PER_SERVICE;
         String service =
                 NOUNS[number % NOUNS.length] + (number < NOUNS.length ? "-api" : "-worker");
         String replicaSet = service + "-" + Integer.toHexString(service.hashCode());
@@ -77,7 +89,7 @@ final class FleetSpans {
     }
 
     /** Draws what the spans of the next trace share. */
-    void beginTrace() {
+    public void beginTrace() {
         random.nextBytes(traceId);
         ofTrace.clear();
         writeTo(ofTrace, Span.ATTRIBUTES_FIELD_NUMBER);
@@ -94,11 +106,11 @@ final class FleetSpans {
                         .formatted(120 + below(12), skewed(300)));
     }
 
-    /** Appends a span of the current trace to those of a scope, and returns its id. */
-    long write(ProtoWriter scope, Role role, long parent, long startNanos, long endNanos) {
+    /** Appends a span of the current trace to those of a scope. The parent of a root is 0. */
+    public void write(
+            ProtoWriter scope, Role role, long id, long parent, long startNanos, long endNanos) {
         writeTo(scope, Span.ATTRIBUTES_FIELD_NUMBER);
         int span = out.begin(ScopeSpans.SPANS_FIELD_NUMBER);
-        long id = random.nextLong() | 1;
         fields.ids(traceId, id, parent).times(startNanos, endNanos);
         out.raw(ofTrace.array(), 0, ofTrace.size());
         String noun = any(NOUNS);
@@ -121,7 +133,6 @@ final class FleetSpans {
             fail(noun, endNanos);
         }
         out.end(span);
-        return id;
     }
 
     /** Returns the span's name. */
