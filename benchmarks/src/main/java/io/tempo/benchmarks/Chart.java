@@ -2,7 +2,7 @@ package io.tempo.benchmarks;
 
 import com.google.common.xml.XmlEscapers;
 
-import io.tempo.benchmarks.Figures.Answer;
+import io.tempo.benchmarks.ServerFigures.Answer;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
-/** Compares the saved {@link Figures} of two servers. */
+/** Compares the saved {@link ServerFigures} of two servers. */
 @Command(
         name = "chart",
         description =
@@ -79,8 +79,8 @@ final class Chart implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Figures first = Figures.read(files.get(0));
-        Figures second = Figures.read(files.get(1));
+        ServerFigures first = ServerFigures.read(files.get(0));
+        ServerFigures second = ServerFigures.read(files.get(1));
         Files.writeString(svg, svg(names, first, second));
         System.out.printf(
                 "Spans a second that they took: %,d and %,d%n%n", first.rate(), second.rate());
@@ -92,7 +92,7 @@ final class Chart implements Callable<Integer> {
         return answers.stream().filter(answer -> answer.question().equals(question)).findAny();
     }
 
-    private static List<Phase> phases(Figures first, Figures second) {
+    private static List<Phase> phases(ServerFigures first, ServerFigures second) {
         return Stream.of(
                         new Phase("under ingest", first.underIngest(), second.underIngest()),
                         new Phase("settled", first.settled(), second.settled()))
@@ -101,7 +101,7 @@ final class Chart implements Callable<Integer> {
     }
 
     /** A row for each question, and two columns for each phase. */
-    static String table(List<String> names, Figures first, Figures second) {
+    static String table(List<String> names, ServerFigures first, ServerFigures second) {
         List<Phase> phases = phases(first, second);
         List<String> head = new ArrayList<>(List.of("Seconds"));
         List<String> means = new ArrayList<>(List.of("**geometric mean**"));
@@ -157,7 +157,7 @@ final class Chart implements Callable<Integer> {
     }
 
     /** Two bars for each figure that both servers have. */
-    static String svg(List<String> names, Figures first, Figures second) {
+    static String svg(List<String> names, ServerFigures first, ServerFigures second) {
         List<Panel> panels = new ArrayList<>();
         panels.add(
                 new Panel(

@@ -113,7 +113,7 @@ final class LiveIncident implements Callable<Integer> {
     private long spans;
 
     /** Of the first investigation. */
-    private Figures figures;
+    private ServerFigures figures;
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
@@ -219,7 +219,7 @@ final class LiveIncident implements Callable<Integer> {
         for (int minute : minutes) {
             long end = first + minute * 60L;
             incidentStart = minute * 60L - incidentSeconds();
-            Figures ingest = measureIngest(sender, minute, end);
+            ServerFigures ingest = measureIngest(sender, minute, end);
             if (figures == null && kept.isPresent()) {
                 long start = Math.max(first, end - QUARTER_SECONDS);
                 new SettledIncident.Run(first, rate, troubles, first + incidentStart, start, end)
@@ -235,7 +235,7 @@ final class LiveIncident implements Callable<Integer> {
                     faults += pages.measure(seconds);
                     report("during the pages", sender);
                 }
-                List<Figures.Answer> answers = List.of();
+                List<ServerFigures.Answer> answers = List.of();
                 if (asked.contains(Asked.QUESTIONS)) {
                     long backlog = troubles.backlog ? Marketplace.BACKLOG_SECONDS : 0;
                     sender.awaitSent(end + EXPORT_SECONDS + backlog + HELD_SECONDS);
@@ -249,7 +249,7 @@ final class LiveIncident implements Callable<Integer> {
                 if (figures == null) {
                     long peak = Math.max(ingest.peakMegabytes(), peakMegabytes.getAsLong());
                     figures =
-                            new Figures(
+                            new ServerFigures(
                                     ingest.rate(), ingest.cpuSeconds(), peak, answers, List.of());
                 }
             }
@@ -261,7 +261,7 @@ final class LiveIncident implements Callable<Integer> {
     }
 
     /** Waits until the spans up to a minute are acknowledged, and prints what they have cost. */
-    private Figures measureIngest(FleetSender sender, int minute, long end)
+    private ServerFigures measureIngest(FleetSender sender, int minute, long end)
             throws InterruptedException {
         Usage before = reported;
         long spansBefore = spans;
@@ -275,11 +275,11 @@ final class LiveIncident implements Callable<Integer> {
         if (used.seconds() < MEASURED_SECONDS) {
             System.out.println(
                     "ingest alone: not measured, since earlier questions took until now");
-            return new Figures(0, 0, peakMegabytes.getAsLong(), List.of(), List.of());
+            return new ServerFigures(0, 0, peakMegabytes.getAsLong(), List.of(), List.of());
         }
         double millions = (spans - spansBefore) / 1e6;
-        Figures ingest =
-                new Figures(
+        ServerFigures ingest =
+                new ServerFigures(
                         Math.round(millions * 1e6 / used.seconds()),
                         used.cpuSeconds() / millions,
                         peakMegabytes.getAsLong(),

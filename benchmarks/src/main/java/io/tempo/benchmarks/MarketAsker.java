@@ -2,9 +2,9 @@ package io.tempo.benchmarks;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-import io.tempo.benchmarks.Figures.Answer;
-import io.tempo.benchmarks.Figures.Verdict;
 import io.tempo.benchmarks.MarketQuestions.Question;
+import io.tempo.benchmarks.ServerFigures.Answer;
+import io.tempo.benchmarks.ServerFigures.Verdict;
 
 import java.io.IOException;
 import java.time.Duration;

@@ -36,13 +36,13 @@ final class MarketQuestions {
 
     /** Says how an answer differs from what was sent. */
     static final class WrongAnswerException extends RuntimeException {
-        final Figures.Verdict verdict;
+        final ServerFigures.Verdict verdict;
 
         WrongAnswerException(String message) {
-            this(Figures.Verdict.WRONG, message);
+            this(ServerFigures.Verdict.WRONG, message);
         }
 
-        WrongAnswerException(Figures.Verdict verdict, String message) {
+        WrongAnswerException(ServerFigures.Verdict verdict, String message) {
             super(message);
             this.verdict = verdict;
         }
@@ -277,8 +277,12 @@ final class MarketQuestions {
                     Map<Long, Map<String, Double>> steps = steps(answer);
                     // Tempo takes quantiles from buckets at the powers of two.
                     boolean isQuantile = query.contains("quantile_over_time");
-                    compare(steps, expected, isQuantile ? 2 : 1 + tolerance, Figures.Verdict.WRONG);
-                    compare(steps, expected, 1 + tolerance, Figures.Verdict.APPROXIMATE);
+                    compare(
+                            steps,
+                            expected,
+                            isQuantile ? 2 : 1 + tolerance,
+                            ServerFigures.Verdict.WRONG);
+                    compare(steps, expected, 1 + tolerance, ServerFigures.Verdict.APPROXIMATE);
                 });
     }
 
@@ -286,7 +290,7 @@ final class MarketQuestions {
             Map<Long, Map<String, Double>> steps,
             Expected expected,
             double factor,
-            Figures.Verdict otherwise) {
+            ServerFigures.Verdict otherwise) {
         for (long time = start + STEP; time <= end; time += STEP) {
             Map<String, Double> sent = expected.between(time - STEP, time);
             Map<String, Double> found = steps.getOrDefault(time, Map.of());

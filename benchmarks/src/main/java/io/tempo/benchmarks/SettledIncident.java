@@ -100,7 +100,7 @@ final class SettledIncident implements Callable<Integer> {
             merge();
         }
         Path home = Files.createTempDirectory(folder, "server");
-        List<Figures.Answer> answers;
+        List<ServerFigures.Answer> answers;
         try (SlowBucket bucket = new SlowBucket(folder.resolve("bucket"), Duration.ofMillis(20));
                 ServerSetup setup = ServerSetup.inBucket(command, home, bucket, SETTINGS, false);
                 MeasuredServer server = setup.start()) {
@@ -116,7 +116,7 @@ final class SettledIncident implements Callable<Integer> {
             System.out.printf("peak resident memory %d MiB%n", server.peakMegabytes());
         }
         if (saved.isPresent()) {
-            Figures.readOrEmpty(saved.get()).withSettled(answers).write(saved.get());
+            ServerFigures.readOrEmpty(saved.get()).withSettled(answers).write(saved.get());
         }
         return MarketAsker.faults(answers) == 0 ? 0 : 1;
     }

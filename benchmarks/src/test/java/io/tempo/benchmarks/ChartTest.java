@@ -2,8 +2,8 @@ package io.tempo.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.benchmarks.Figures.Answer;
-import io.tempo.benchmarks.Figures.Verdict;
+import io.tempo.benchmarks.ServerFigures.Answer;
+import io.tempo.benchmarks.ServerFigures.Verdict;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,8 +19,8 @@ final class ChartTest {
 
     private static final List<String> NAMES = List.of("A", "B & C");
 
-    private final Figures first =
-            new Figures(
+    private final ServerFigures first =
+            new ServerFigures(
                     100,
                     10,
                     1000,
@@ -30,8 +30,8 @@ final class ChartTest {
                             answer("tags", Verdict.RIGHT, 50),
                             answer("word", Verdict.RIGHT, 60)),
                     List.of());
-    private final Figures second =
-            new Figures(
+    private final ServerFigures second =
+            new ServerFigures(
                     100,
                     40,
                     2000,
@@ -82,7 +82,9 @@ final class ChartTest {
         Path file = folder.resolve("figures.json");
         first.write(file);
 
-        assertThat(Figures.readOrEmpty(file).withSettled(second.underIngest()))
-                .isEqualTo(new Figures(100, 10, 1000, first.underIngest(), second.underIngest()));
+        assertThat(ServerFigures.readOrEmpty(file).withSettled(second.underIngest()))
+                .isEqualTo(
+                        new ServerFigures(
+                                100, 10, 1000, first.underIngest(), second.underIngest()));
     }
 }

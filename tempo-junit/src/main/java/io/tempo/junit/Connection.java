@@ -89,14 +89,14 @@ final class Connection {
                         + now.plus(WINDOW).getEpochSecond()
                         + "&q="
                         + URLEncoder.encode(query, StandardCharsets.UTF_8);
-        List<Json> found = get(path).get("traces").items();
+        List<JsonValue> found = get(path).get("traces").items();
         if (found.size() >= MAX_TRACES) {
             throw new IllegalStateException(
                     "%s has %d or more recent traces: use a Tempo that only tests send to"
                             .formatted(api, MAX_TRACES));
         }
         Map<String, Found> traces = new LinkedHashMap<>();
-        for (Json trace : found) {
+        for (JsonValue trace : found) {
             String id = trace.get("traceID").text();
             long spans =
                     trace.get("serviceStats").fields().stream()
@@ -142,7 +142,7 @@ final class Connection {
         return ids;
     }
 
-    private Json get(String path) {
+    private JsonValue get(String path) {
         HttpGet response;
         try {
             response = HttpGet.of(URI.create(api + path));
@@ -157,7 +157,7 @@ final class Connection {
                     "Tempo at %s answered %d: %s"
                             .formatted(api, response.status(), response.body().strip()));
         }
-        Json answer = Json.parse(response.body());
+        JsonValue answer = JsonValue.parse(response.body());
         Optional<String> missing = Optional.ofNullable(response.headers().get("x-tempo-partial"));
         if (missing.isPresent() || answer.get("status").text().equals("PARTIAL")) {
             throw new IllegalStateException(

@@ -30,11 +30,11 @@ final class Diagnosis {
         StringBuilder text =
                 new StringBuilder(leftOut + traces(all.size()) + " arrived during this test.\n");
         Map<String, Integer> met = new HashMap<>();
-        for (String condition : QueryText.conditions(query)) {
+        for (String condition : QueryFilters.conditions(query)) {
             List<String> ids = scope.search(condition);
             ids.forEach(id -> met.merge(id, 1, Integer::sum));
             String matched = ids.isEmpty() ? "NOTHING" : traces(ids.size());
-            if (ids.isEmpty() && QueryText.conditions(condition).size() == 1) {
+            if (ids.isEmpty() && QueryFilters.conditions(condition).size() == 1) {
                 matched += values.of(condition).map(found -> ": " + found).orElse("");
             }
             text.append("  %s matched %s\n".formatted(condition, matched));
@@ -61,8 +61,8 @@ final class Diagnosis {
         }
         FoundValues values = new FoundValues(scope, all);
         List<String> warnings = new ArrayList<>();
-        for (String condition : QueryText.conditions(query)) {
-            if (QueryText.conditions(condition).size() > 1) {
+        for (String condition : QueryFilters.conditions(query)) {
+            if (QueryFilters.conditions(condition).size() > 1) {
                 continue;
             }
             Optional<FoundValues.MissingKey> missing = values.missingKey(condition);
@@ -70,7 +70,7 @@ final class Diagnosis {
             if (missing.isPresent()
                     && !missing.get().similar().isEmpty()
                     && missing.get().similar().stream()
-                            .noneMatch(key -> QueryText.names(query, key))) {
+                            .noneMatch(key -> QueryFilters.names(query, key))) {
                 throw new AssertionError(
                         "This assertion cannot fail: the spans of this test have %s\n  %s"
                                 .formatted(missing.get(), query));

@@ -18,11 +18,11 @@ final class OtlpSpans {
     private OtlpSpans() {}
 
     /** The spans, ordered by their start. */
-    static List<Span> of(Json trace) {
+    static List<Span> of(JsonValue trace) {
         List<Span> spans = new ArrayList<>();
-        for (Json batch : trace.get("resourceSpans").items()) {
+        for (JsonValue batch : trace.get("resourceSpans").items()) {
             Map<String, Object> resource = attributes(batch.get("resource").get("attributes"));
-            for (Json scope : batch.get("scopeSpans").items()) {
+            for (JsonValue scope : batch.get("scopeSpans").items()) {
                 scope.get("spans").items().forEach(span -> spans.add(span(span, resource)));
             }
         }
@@ -30,7 +30,7 @@ final class OtlpSpans {
         return List.copyOf(spans);
     }
 
-    private static Span span(Json span, Map<String, Object> resource) {
+    private static Span span(JsonValue span, Map<String, Object> resource) {
         Instant start = time(span.get("startTimeUnixNano"));
         return new Span(
                 id(span.get("spanId")),
@@ -46,37 +46,37 @@ final class OtlpSpans {
                 span.get("events").items().stream().map(OtlpSpans::event).toList());
     }
 
-    private static Span.Event event(Json event) {
+    private static Span.Event event(JsonValue event) {
         return new Span.Event(
                 event.get("name").text(),
                 time(event.get("timeUnixNano")),
                 attributes(event.get("attributes")));
     }
 
-    private static String id(Json base64) {
+    private static String id(JsonValue base64) {
         return HexFormat.of().formatHex(Base64.getDecoder().decode(base64.text()));
     }
 
-    private static Instant time(Json unixNanos) {
+    private static Instant time(JsonValue unixNanos) {
         return Instant.ofEpochSecond(0, unixNanos.number());
     }
 
     /** {@code server} for {@code SPAN_KIND_SERVER}. */
-    private static String constant(Json name, String absent) {
+    private static String constant(JsonValue name, String absent) {
         return name.exists()
                 ? name.text().replaceFirst(".*_", "").toLowerCase(Locale.ROOT)
                 : absent;
     }
 
-    private static Map<String, Object> attributes(Json pairs) {
+    private static Map<String, Object> attributes(JsonValue pairs) {
         Map<String, Object> attributes = new LinkedHashMap<>();
-        for (Json pair : pairs.items()) {
+        for (JsonValue pair : pairs.items()) {
             attributes.put(pair.get("key").text(), value(pair.get("value")));
         }
         return Collections.unmodifiableMap(attributes);
     }
 
-    private static Object value(Json any) {
+    private static Object value(JsonValue any) {
         if (any.get("intValue").exists()) {
             return any.get("intValue").number();
         }

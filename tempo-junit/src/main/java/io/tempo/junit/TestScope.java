@@ -58,7 +58,7 @@ final class TestScope {
         }
         String isOwn =
                 own.stream().map(Span::id).collect(Collectors.joining("|", "span:id =~ \"", "\""));
-        return connection.search(QueryText.restrict(query, isOwn)).containsKey(traceId);
+        return connection.search(QueryFilters.restrict(query, isOwn)).containsKey(traceId);
     }
 
     /** The number of matching traces that arrived during this test and are of an earlier one. */

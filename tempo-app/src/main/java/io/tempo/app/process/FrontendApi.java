@@ -37,13 +37,11 @@ final class FrontendApi {
         shell.memory().addCache(MemoryShare.RESULT_CACHE, results::resize);
         QueryFrontend frontend =
                 new QueryFrontend(
-                        recent,
-                        blocks,
-                        shell.indexes(store),
+                        new QueryFrontend.Stores(
+                                recent, blocks, shell.indexes(store), readable),
                         results,
                         queue,
                         config.queryFrontend(),
-                        readable,
                         shell.memory().pool().queries(),
                         metrics,
                         shell.clock());

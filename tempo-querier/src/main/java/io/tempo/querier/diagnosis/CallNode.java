@@ -123,7 +123,7 @@ final class CallNode {
         return total(side, _ -> 1);
     }
 
-    /** Those of the {@link Traffic#representatives}, in the order in which they were added. */
+    /** Those of the {@link SideRequests#representatives}, in the order in which they were added. */
     List<Visit> visits(Side side) {
         return side == Side.CURRENT ? current : baseline;
     }

@@ -47,7 +47,7 @@ final class CallTree {
 
     private record Call(String service, String name, String peer) {}
 
-    CallTree(Traffic current, Traffic baseline) {
+    CallTree(SideRequests current, SideRequests baseline) {
         for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
             for (TraceCall entry : request.calls()) {
                 if (!entry.getPeer().isEmpty()) {
@@ -78,7 +78,7 @@ final class CallTree {
         return nodes;
     }
 
-    /** With the trees of the {@link Traffic#rests}, which only tests of operations may use. */
+    /** With the trees of the {@link SideRequests#rests}, which only tests of operations may use. */
     List<CallNode> nodesWithRests() {
         return Stream.concat(nodes.stream(), depthFirst(restRoots).stream()).toList();
     }
@@ -116,7 +116,7 @@ final class CallTree {
         return currentRequests;
     }
 
-    private void add(CallNode.Side side, Traffic traffic) {
+    private void add(CallNode.Side side, SideRequests traffic) {
         Set<TraceId> representatives = traffic.representatives();
         Predicate<WeightedTrace> isRepresentative = one -> representatives.contains(one.id());
         for (WeightedTrace request : traffic.traces()) {

@@ -51,8 +51,8 @@ public final class Changes {
     public Changes(TraceSource source, Selection current, Selection baseline)
             throws InterruptedException {
         sides = Sides.of(source, current, baseline);
-        Traffic now = sides.now();
-        Traffic before = sides.before();
+        SideRequests now = sides.now();
+        SideRequests before = sides.before();
         tree = new CallTree(now, before);
         List<Difference> differences = new ArrayList<>();
         if (!before.traces().isEmpty()) {
@@ -176,7 +176,7 @@ public final class Changes {
                 .name();
     }
 
-    private static ChangeReport.Side side(Traffic traffic) {
+    private static ChangeReport.Side side(SideRequests traffic) {
         Selection selection = traffic.population().selection();
         Collection<WeightedTrace> traces = traffic.traces();
         ToDoubleFunction<WeightedTrace> millis =
@@ -204,7 +204,7 @@ public final class Changes {
                 succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex());
     }
 
-    private void addWarnings(Traffic current, Traffic baseline, List<String> warnings) {
+    private void addWarnings(SideRequests current, SideRequests baseline, List<String> warnings) {
         warnIfFew("The selection", current, warnings);
         warnIfFew("The baseline", baseline, warnings);
         double unmatched =
@@ -230,7 +230,7 @@ public final class Changes {
         warnings.addAll(baseline.population().warnings());
     }
 
-    private static void warnIfFew(String side, Traffic traffic, List<String> warnings) {
+    private static void warnIfFew(String side, SideRequests traffic, List<String> warnings) {
         int traces = traffic.traces().size();
         if (traces == 0) {
             warnings.add(side + " has no traces.");

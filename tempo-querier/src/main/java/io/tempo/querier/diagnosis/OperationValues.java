@@ -129,8 +129,8 @@ public record OperationValues(
      *
      * @param other the side whose traces are left out; null for none
      */
-    private static List<StratumMember> membersOf(Traffic side, Operation entry, Traffic other)
-            throws InterruptedException {
+    private static List<StratumMember> membersOf(
+            SideRequests side, Operation entry, SideRequests other) throws InterruptedException {
         Population population = side.population();
         if (!population.isCounted()) {
             // Only the side's own sample has been tested against its query.

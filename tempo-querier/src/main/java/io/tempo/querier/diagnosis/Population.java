@@ -382,7 +382,7 @@ public final class Population {
         return new Drawing(this, request).draw(sizes);
     }
 
-    /** Those of some traces, from any sample, that the selection has. */
+    /** The given traces, from any sample, that the selection has. */
     Set<TraceId> among(Collection<StratumMember> members, Copies copies)
             throws InterruptedException {
         if (members.isEmpty()) {

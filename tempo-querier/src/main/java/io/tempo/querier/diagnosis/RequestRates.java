@@ -24,8 +24,8 @@ final class RequestRates {
     private RequestRates() {}
 
     static List<Difference> in(Sides sides, CallTree tree) {
-        Traffic current = sides.now();
-        Traffic baseline = sides.before();
+        SideRequests current = sides.now();
+        SideRequests baseline = sides.before();
         double now = minutes(sides, sides.current(), current);
         double then = minutes(sides, sides.baseline(), baseline);
         if (now <= 0 || then <= 0) {
@@ -58,14 +58,15 @@ final class RequestRates {
     }
 
     /** The requests that were seen: all stored ones if they were counted, else the drawn ones. */
-    private static double evidence(CallNode root, CallNode.Side side, Traffic traffic) {
+    private static double evidence(CallNode root, CallNode.Side side, SideRequests traffic) {
         return traffic.population().isCounted()
                 ? root.total(side, visit -> 1 / visit.request().details().adjustedCount())
                 : root.requests(side);
     }
 
     /** The share of the requests that is seen. */
-    private static double share(double seen, CallNode root, CallNode.Side side, Traffic traffic) {
+    private static double share(
+            double seen, CallNode root, CallNode.Side side, SideRequests traffic) {
         double all =
                 traffic.population().isCounted()
                         ? (double) traffic.storedTraces()
@@ -76,7 +77,7 @@ final class RequestRates {
     }
 
     /** The time range of a side, cut at the present; the earlier one also where its data begins. */
-    private static double minutes(Sides sides, Selection side, Traffic traffic) {
+    private static double minutes(Sides sides, Selection side, SideRequests traffic) {
         long start = side.startSeconds();
         long end = Math.min(side.endSeconds(), sides.source().now().getEpochSecond());
         if (start == Math.min(sides.current().startSeconds(), sides.baseline().startSeconds())) {

@@ -6,7 +6,7 @@ import com.google.common.collect.TreeBasedTable;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.census.Cells;
+import io.tempo.core.census.CensusCells;
 import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
@@ -104,7 +104,7 @@ public final class Requests {
         long second = Figures.unixMillis(request.getStartTimeUnixNano()) / 1000;
         if (!request.getBackground() && plan.covers(second)) {
             lacksRoots |= !request.getName().isEmpty();
-            int bin = Cells.binOf(request.getDurationNanos());
+            int bin = CensusCells.binOf(request.getDurationNanos());
             add(plan.stepOf(second), bin, one.outcome(), one.weight());
             total = total.plus(Count.of(one.weight(), one.weight() == 1));
         }

@@ -4,13 +4,13 @@ package io.tempo.querier.diagnosis;
  * Two selections that are compared. A trace that both select counts only as current, so a baseline
  * that contains the current selection is "the rest".
  */
-record Sides(TraceSource source, Traffic now, Traffic before) {
+record Sides(TraceSource source, SideRequests now, SideRequests before) {
 
     /** Counts both selections, and draws their samples. */
     static Sides of(TraceSource source, Selection current, Selection baseline)
             throws InterruptedException {
-        Traffic now = Traffic.of(source, current);
-        return new Sides(source, now, Traffic.of(source, baseline).without(now));
+        SideRequests now = SideRequests.of(source, current);
+        return new Sides(source, now, SideRequests.of(source, baseline).without(now));
     }
 
     Selection current() {

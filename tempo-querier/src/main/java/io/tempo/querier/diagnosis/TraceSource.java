@@ -78,7 +78,7 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
                 .toList();
     }
 
-    /** Those of some traces that have a span with an error, in the same order. */
+    /** The given traces that have a span with an error, in the same order. */
     List<StratumMember> withErrors(List<StratumMember> traces, Selection range)
             throws InterruptedException {
         Selection errors = range.withQuery("{ " + SpanOutcome.ANY_ERROR + " }");

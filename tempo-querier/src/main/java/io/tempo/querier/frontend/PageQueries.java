@@ -182,7 +182,7 @@ public final class PageQueries {
         return top.results().stream().map(TracePosition::of).toList();
     }
 
-    /** Those of some traces that a search finds, each joined from its parts. */
+    /** The given traces that a search finds, each joined from its parts. */
     public List<TraceMatch> search(
             SearchTask task, Collection<StratumMember> traces, TraceSubset.Copies copies)
             throws InterruptedException {

@@ -32,34 +32,36 @@ public final class QueryFrontend {
     private final TraceLookup traces;
 
     /**
-     * A frontend.
+     * Where the spans are.
      *
-     * @param queue where queriers take jobs from
      * @param compactedBlocksReadable how long after its compaction a block is still looked into for
      *     traces by id: until then a list of blocks may not have its replacement yet
-     * @param memory of all queries of the process
      */
-    public QueryFrontend(
+    public record Stores(
             RecentSource recent,
             BlockList blocks,
             IndexStore indexes,
+            Duration compactedBlocksReadable) {}
+
+    /** A frontend whose jobs go to a queue, with the memory of all queries of the process. */
+    public QueryFrontend(
+            Stores stores,
             ResultCache cache,
             JobQueue queue,
             QueryFrontendConfig config,
-            Duration compactedBlocksReadable,
             QueryMemory memory,
             FrontendMetrics metrics,
             Clock clock) {
         this.services =
                 new QuerySession.Services(
-                        new SourceOpener(recent, blocks, clock),
-                        indexes,
+                        new SourceOpener(stores.recent, stores.blocks, clock),
+                        stores.indexes,
                         cache,
                         queue,
                         memory,
                         config,
                         new QueryJournal(config, metrics));
-        this.traces = new TraceLookup(queue, config, compactedBlocksReadable, clock);
+        this.traces = new TraceLookup(queue, config, stores.compactedBlocksReadable, clock);
     }
 
     /** The traces that match, in the order of the search. */

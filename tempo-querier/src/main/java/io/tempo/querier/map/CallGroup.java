@@ -1,9 +1,9 @@
 package io.tempo.querier.map;
 
-import static io.tempo.querier.map.Labels.CALLER;
-import static io.tempo.querier.map.Labels.OUTCOME;
-import static io.tempo.querier.map.Labels.SERVICE;
-import static io.tempo.querier.map.Labels.TARGET;
+import static io.tempo.querier.map.MapFields.CALLER;
+import static io.tempo.querier.map.MapFields.OUTCOME;
+import static io.tempo.querier.map.MapFields.SERVICE;
+import static io.tempo.querier.map.MapFields.TARGET;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.calls.CallTarget;
@@ -47,7 +47,7 @@ record CallGroup(
     static List<CallGroup> find(MapSource source, Selection traces) throws InterruptedException {
         String measure = " | quantile_over_time(duration, .95) by (" + FIELDS + ")";
         List<CallGroup> groups = new ArrayList<>();
-        for (Series series : source.measure(TraceSpans.where(traces, Calls.CONDITION, measure))) {
+        for (Series series : source.measure(SpanQueries.where(traces, Calls.CONDITION, measure))) {
             Distribution seconds = series.distribution().orElseThrow();
             Count calls = Count.of(seconds.count(), true);
             groups.addAll(of(series.labels(), calls, List.of(seconds), List.of()));
@@ -115,7 +115,9 @@ record CallGroup(
     /** The TraceQL condition for these calls, with any outcome. */
     String condition() {
         return isAnswered()
-                ? Labels.equal(CALLER, caller) + " && " + Labels.equal(SERVICE, callee)
-                : Labels.equal(SERVICE, caller) + " && " + Labels.equal(TARGET, target.text());
+                ? MapFields.equal(CALLER, caller) + " && " + MapFields.equal(SERVICE, callee)
+                : MapFields.equal(SERVICE, caller)
+                        + " && "
+                        + MapFields.equal(TARGET, target.text());
     }
 }

@@ -1,6 +1,6 @@
 package io.tempo.querier.map;
 
-import static io.tempo.querier.map.Labels.SERVICE;
+import static io.tempo.querier.map.MapFields.SERVICE;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
@@ -45,7 +45,9 @@ final class LinkEdges {
     private record Link(String traceId, String spanId) {
         String condition() {
             return "(%s && %s)"
-                    .formatted(Labels.equal("trace:id", traceId), Labels.equal("span:id", spanId));
+                    .formatted(
+                            MapFields.equal("trace:id", traceId),
+                            MapFields.equal("span:id", spanId));
         }
     }
 
@@ -59,9 +61,9 @@ final class LinkEdges {
         List<Edge> edges = new ArrayList<>();
         // Rollups count links only without a query.
         for (Series series :
-                source.measure(TraceSpans.where(recent.everything(), HAS_LINK, busiest))) {
+                source.measure(SpanQueries.where(recent.everything(), HAS_LINK, busiest))) {
             String service = KeyValues.text(series.labels(), SERVICE);
-            String condition = Labels.equal(SERVICE, service) + " && " + HAS_LINK;
+            String condition = MapFields.equal(SERVICE, service) + " && " + HAS_LINK;
             String to = Node.serviceId(service);
             for (String linked : linkedServices(source, recent, service, condition)) {
                 String from = Node.serviceId(linked);
@@ -105,7 +107,8 @@ final class LinkEdges {
             throws InterruptedException {
         List<TraceMatch> traces =
                 source.examples(
-                        TraceSpans.where(recent, condition, " | select(link:traceID, link:spanID)"),
+                        SpanQueries.where(
+                                recent, condition, " | select(link:traceID, link:spanID)"),
                         TRACES_PER_SERVICE);
         Set<Link> links = new HashSet<>();
         for (TraceMatch trace : traces) {

@@ -67,7 +67,7 @@ public final class MapBuilder {
                         (span, count) -> {
                             calls.addAll(CallGroup.of(span, count));
                             if (SampledCalls.isRequest(span)) {
-                                String service = SampledCalls.text(span, Labels.SERVICE);
+                                String service = SampledCalls.text(span, MapFields.SERVICE);
                                 requests.merge(service, count, Count::plus);
                                 failed.merge(
                                         service,
@@ -91,10 +91,10 @@ public final class MapBuilder {
 
     /** Adds the services that were counted; returns their calls. */
     private List<CallGroup> count() throws InterruptedException {
-        String count = " | count_over_time() by (" + Labels.SERVICE + ", span:outcome)";
-        for (Series series : source.measure(TraceSpans.where(traces, REQUESTS, count))) {
+        String count = " | count_over_time() by (" + MapFields.SERVICE + ", span:outcome)";
+        for (Series series : source.measure(SpanQueries.where(traces, REQUESTS, count))) {
             long requests = Math.round(series.values()[0]);
-            String service = KeyValues.text(series.labels(), Labels.SERVICE);
+            String service = KeyValues.text(series.labels(), MapFields.SERVICE);
             add(Node.serviceId(service), requests, hasFailed(series.labels()) ? requests : 0);
         }
         return CallGroup.find(source, traces);

@@ -48,7 +48,7 @@ final class SampledCalls {
 
     private SampledCalls(Population population, ToIntFunction<Stratum> sizes)
             throws InterruptedException {
-        Selection spans = TraceSpans.where(population.selection(), "true", SELECT);
+        Selection spans = SpanQueries.where(population.selection(), "true", SELECT);
         var details = Optional.of(DetailsHint.ERRORS);
         sample =
                 population.draw(

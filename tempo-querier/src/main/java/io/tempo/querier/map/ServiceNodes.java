@@ -40,7 +40,7 @@ final class ServiceNodes {
         return Node.of(shortened(node.id()), node.requests(), node.failed())
                 .with(
                         shared.contains(node.name())
-                                ? Labels.equal(Labels.SERVICE, node.name())
+                                ? MapFields.equal(MapFields.SERVICE, node.name())
                                 : Services.condition(node.name()));
     }
 

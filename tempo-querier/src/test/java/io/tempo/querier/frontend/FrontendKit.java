@@ -151,13 +151,11 @@ public final class FrontendKit {
         writeBlocks();
         this.frontend =
                 new QueryFrontend(
-                        recent,
-                        blocks,
-                        indexes,
+                        new QueryFrontend.Stores(
+                                recent, blocks, indexes, Duration.ofMinutes(10)),
                         results,
                         queue,
                         config,
-                        Duration.ofMinutes(10),
                         memory,
                         metrics,
                         CLOCK);

@@ -80,13 +80,11 @@ public final class IndexKit {
             queue = new JobQueue(CONFIG.maxOutstandingPerTenant(), metrics);
             frontend =
                     new QueryFrontend(
-                            recent,
-                            list,
-                            new IndexStore(own, 32 << 20),
+                            new QueryFrontend.Stores(
+                                    recent, list, new IndexStore(own, 32 << 20), Duration.ZERO),
                             ResultCache.of(list, resultCacheBytes),
                             queue,
                             CONFIG,
-                            Duration.ZERO,
                             memory,
                             metrics,
                             Clock.systemUTC());

@@ -345,7 +345,7 @@ public interface TraceTable {
      */
     record ServiceStats(String[] services, int[] spanCounts, int[] errorCounts) {}
 
-    /** Those of some traces that this table has; empty if it has none. */
+    /** The given traces that this table has; empty if it has none. */
     default Optional<TraceTable> only(TraceIds ids) {
         int[] rows =
                 IntStream.range(0, traceCount()).filter(row -> ids.contains(traceId(row))).toArray();

@@ -219,7 +219,7 @@ public final class BlockReader {
         return locator.ids(rowGroup);
     }
 
-    /** Those of some traces that the block has, as a table for each row group. Reads only ids. */
+    /** The given traces that the block has, as a table for each row group. Reads only ids. */
     public List<TraceTable> tables(TraceIds ids, ReadGate gate) throws IOException {
         return locator.rows(ids, gate).stream().<TraceTable>map(BlockTraceTable::new).toList();
     }

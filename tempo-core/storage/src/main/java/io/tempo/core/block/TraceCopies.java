@@ -30,7 +30,7 @@ public final class TraceCopies {
     private TraceCopies() {}
 
     /**
-     * Those of some traces that a block has, each as a {@code TracesData} message.
+     * The given traces that a block has, each as a {@code TracesData} message.
      *
      * @throws IOException if the block cannot be read
      */

@@ -21,7 +21,7 @@ public non-sealed interface LivePart extends RecentPart {
     /** The traces as a table, made now; for one thread. */
     TraceTable table();
 
-    /** Those of some traces that it has, as a table; empty if it has none. For one thread. */
+    /** The given traces that this part has, as a table; empty if it has none. For one thread. */
     default Optional<TraceTable> table(TraceIds ids) {
         return table().only(ids);
     }

@@ -23,7 +23,7 @@ public record CensusPlan(
         double leastShare) {
 
     /** The last second that a census can have. */
-    static final long MAX_SECOND = (1L << Cells.STEP_BITS) - 1;
+    static final long MAX_SECOND = (1L << CensusCells.STEP_BITS) - 1;
 
     public CensusPlan {
         members = Maps.immutableEnumMap(members);

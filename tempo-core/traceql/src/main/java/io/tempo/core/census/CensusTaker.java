@@ -276,7 +276,7 @@ public final class CensusTaker {
                     isRequest ? Name.NONE : Name.SERVICE,
                     outcome,
                     starts[top] / SECOND,
-                    Cells.binOf(durations[top]));
+                    CensusCells.binOf(durations[top]));
         }
     }
 

@@ -22,8 +22,8 @@ public final class Tally {
     /** Durations are summed as their logarithms, in so many units for each doubling. */
     private static final int LOG_UNITS = 8;
 
-    private final Cells cells = new Cells();
-    private final Cells logDurations = new Cells();
+    private final CensusCells cells = new CensusCells();
+    private final CensusCells logDurations = new CensusCells();
     private final TreeMap<Double, StratumMember> members = new TreeMap<>();
     private long count;
     private long firstSecond = Long.MAX_VALUE;
@@ -48,7 +48,7 @@ public final class Tally {
         return lastSecond;
     }
 
-    public Cells cells() {
+    public CensusCells cells() {
         return cells;
     }
 

@@ -48,7 +48,7 @@ public final class BlockSelector {
         this.reads = reads;
     }
 
-    /** Those of some blocks that are in the window of a task, without what indexes exclude. */
+    /** The given blocks that are in the window of a task, without what indexes exclude. */
     public BlockSelection select(List<BlockMeta> stored, Task.OfTables<?> task)
             throws InterruptedException {
         BlockSelection selection = open(stored, task);
@@ -117,7 +117,7 @@ public final class BlockSelector {
         return selection::isScanned;
     }
 
-    /** Those of some blocks that may have spans of any of some traces. */
+    /** The given blocks that may have spans of any of the traces. */
     public List<BlockMeta> withTraces(List<BlockMeta> blocks, List<TraceId> ids)
             throws InterruptedException {
         Condition any =

@@ -139,13 +139,14 @@ class QuerySequencesTest {
                         meters);
         final QueryFrontend frontend =
                 new QueryFrontend(
-                        new RecentSource.InProcess(liveStore.recent()),
-                        liveStore.backend().list(),
-                        indexes,
+                        new QueryFrontend.Stores(
+                                new RecentSource.InProcess(liveStore.recent()),
+                                liveStore.backend().list(),
+                                indexes,
+                                Duration.ZERO),
                         ResultCache.of(liveStore.backend().list(), 1 << 24),
                         queue,
                         CONFIG,
-                        Duration.ZERO,
                         FrontendKit.memory(1 << 30),
                         metrics,
                         clock);

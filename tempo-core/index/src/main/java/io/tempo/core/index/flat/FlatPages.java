@@ -52,7 +52,7 @@ final class FlatPages {
         this.scratch = new int[directory.chunkRows().stream().reduce(0, Math::max)];
     }
 
-    /** Those of some pages that it lacks, grouped by request. */
+    /** The given pages that are not loaded yet, grouped by request. */
     List<List<IndexPage>> reads(List<IndexPage> pages) {
         List<List<IndexPage>> reads = new ArrayList<>();
         for (IndexPage page :

@@ -12,7 +12,7 @@ import java.util.Map;
  *
  * @param views without those that were left out
  */
-record Directory(Timeline timeline, Map<View, Groups> views) implements Weighed {
+record Directory(Timeline timeline, Map<RollupView, Groups> views) implements Weighed {
 
     static Directory decode(ByteBuffer page) throws IOException {
         PageInput in = new PageInput(page);

@@ -21,7 +21,7 @@ import java.util.Map;
 /** The groups of one view in one block, numbered tier by tier. Immutable. */
 final class Groups {
 
-    private final View view;
+    private final RollupView view;
     private final int[] tierStart;
     private final int[] dropped;
     private final ByteStrings texts;
@@ -31,7 +31,8 @@ final class Groups {
 
     private final RowTable table;
 
-    private Groups(View view, int[] tierStart, int[] dropped, ByteStrings texts, long[][] values) {
+    private Groups(
+            RollupView view, int[] tierStart, int[] dropped, ByteStrings texts, long[][] values) {
         this.view = view;
         this.tierStart = tierStart;
         this.dropped = dropped;
@@ -43,7 +44,7 @@ final class Groups {
         }
     }
 
-    /** The dimensions that a tier has dropped, as {@link View#bit}s. */
+    /** The dimensions that a tier has dropped, as {@link RollupView#bit}s. */
     int dropped(int tier) {
         return dropped[tier];
     }
@@ -58,7 +59,7 @@ final class Groups {
         return table;
     }
 
-    /** Candidates of {@link View#OPERATIONS} as spans with their real fields. */
+    /** Candidates of {@link RollupView#OPERATIONS} as spans with their real fields. */
     TraceTable table(List<Candidate> spans) {
         RowTable rows = new RowTable(spans.size(), spans.stream().map(Candidate::trace).toList());
         for (int d = 0; d < values.length; d++) {
@@ -136,9 +137,9 @@ final class Groups {
     }
 
     /** Reads the groups of all views; a view that was left out has only a 0. */
-    static Map<View, Groups> readAll(PageInput in) throws IOException {
-        Map<View, Groups> all = new EnumMap<>(View.class);
-        for (View view : View.values()) {
+    static Map<RollupView, Groups> readAll(PageInput in) throws IOException {
+        Map<RollupView, Groups> all = new EnumMap<>(RollupView.class);
+        for (RollupView view : RollupView.values()) {
             if (in.readVarint(1) == 1) {
                 all.put(view, read(view, in));
             }
@@ -146,7 +147,7 @@ final class Groups {
         return all;
     }
 
-    private static Groups read(View view, PageInput in) throws IOException {
+    private static Groups read(RollupView view, PageInput in) throws IOException {
         int dimensions = view.dimensions.size();
         int[] dropped = new int[view.tiers()];
         int[] tierStart = new int[view.tiers() + 1];

@@ -42,8 +42,8 @@ final class RollupBuilder implements IndexPart.Builder {
 
     private long maxBytes;
     private final Timeline.Builder timeline = new Timeline.Builder();
-    private final Map<View, ViewBuilder> views = new EnumMap<>(View.class);
-    private Map<Section, byte[]> kept = Map.of();
+    private final Map<RollupView, ViewBuilder> views = new EnumMap<>(RollupView.class);
+    private Map<RollupSection, byte[]> kept = Map.of();
     private boolean leftOut;
 
     RollupBuilder(BlockReader block, long memoryBytes) {
@@ -51,11 +51,11 @@ final class RollupBuilder implements IndexPart.Builder {
         long affordable =
                 Math.min(
                         block.meta().size() / BLOCK_BYTES_PER_GROUP, memoryBytes / 4 / GROUP_BYTES);
-        Counts.Coarsener coarsener = new Counts.Coarsener();
+        GroupCounts.Coarsener coarsener = new GroupCounts.Coarsener();
         int maxGroups = Math.clamp(affordable, LEAST_GROUPS, MAX_GROUPS);
         long maxShortCells = block.meta().size() / BLOCK_BYTES_PER_EXEMPLAR;
         long tierBytes = Math.min(MAX_TIER_BYTES, memoryBytes / MEMORY_SHARES);
-        for (View view : View.values()) {
+        for (RollupView view : RollupView.values()) {
             views.put(view, new ViewBuilder(view, maxGroups, maxShortCells, tierBytes, coarsener));
         }
     }
@@ -63,7 +63,7 @@ final class RollupBuilder implements IndexPart.Builder {
     @Override
     public void add(int rowGroup, TraceTable table) throws IOException {
         leftOut = leftOut || !timeline.add(table);
-        for (View view : View.values()) {
+        for (RollupView view : RollupView.values()) {
             if (leftOut || (views.containsKey(view) && !views.get(view).add(table))) {
                 views.remove(view);
             }
@@ -77,7 +77,7 @@ final class RollupBuilder implements IndexPart.Builder {
         }
         PageOutput directory = new PageOutput();
         timeline.write(directory);
-        for (View view : View.values()) {
+        for (RollupView view : RollupView.values()) {
             if (views.containsKey(view)) {
                 views.get(view).writeGroups(directory);
             } else {
@@ -90,28 +90,28 @@ final class RollupBuilder implements IndexPart.Builder {
             return;
         }
         // In two steps, so that little is spent on fine layers for which there is no room.
-        keep(Section.BASIC);
-        keep(Section.FINE);
+        keep(RollupSection.BASIC);
+        keep(RollupSection.FINE);
         views.clear();
-        for (Section section : Section.ALL) {
+        for (RollupSection section : RollupSection.ALL) {
             out.page(RollupPart.SECTIONS, kept.getOrDefault(section, new byte[0]));
         }
         out.headPage(RollupPart.DIRECTORIES, groups);
     }
 
     /** Keeps the pages that fit the budget, without those that others make unnecessary. */
-    private void keep(List<Section> sections) throws IOException {
+    private void keep(List<RollupSection> sections) throws IOException {
         long maxPageBytes = Math.min(MAX_PAGE_BYTES, maxBytes - bytes(kept));
-        Map<Section, byte[]> pages = new HashMap<>(kept);
+        Map<RollupSection, byte[]> pages = new HashMap<>(kept);
         for (ViewBuilder view : views.values()) {
             pages.putAll(view.pages(sections, maxPageBytes));
         }
-        for (Section section : sections) {
+        for (RollupSection section : sections) {
             if (!pages.containsKey(section)
                     || kept.keySet().stream().anyMatch(other -> replaces(other, section, pages))) {
                 continue;
             }
-            Map<Section, byte[]> with = new HashMap<>(kept);
+            Map<RollupSection, byte[]> with = new HashMap<>(kept);
             with.keySet().removeIf(other -> replaces(section, other, pages));
             with.put(section, pages.get(section));
             if (bytes(with) <= maxBytes) {
@@ -120,13 +120,14 @@ final class RollupBuilder implements IndexPart.Builder {
         }
     }
 
-    private static long bytes(Map<Section, byte[]> pages) {
+    private static long bytes(Map<RollupSection, byte[]> pages) {
         return pages.values().stream().mapToLong(page -> page.length).sum();
     }
 
-    private static boolean replaces(Section one, Section other, Map<Section, byte[]> pages) {
-        return one instanceof Section.OfCounts finer
-                && other instanceof Section.OfCounts coarser
+    private static boolean replaces(
+            RollupSection one, RollupSection other, Map<RollupSection, byte[]> pages) {
+        return one instanceof RollupSection.OfCounts finer
+                && other instanceof RollupSection.OfCounts coarser
                 && finer.view() == coarser.view()
                 && finer.tier() == coarser.tier()
                 && finer.layer().covers(coarser.layer())

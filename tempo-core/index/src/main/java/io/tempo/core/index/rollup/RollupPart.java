@@ -17,8 +17,8 @@ public final class RollupPart implements IndexPart {
     static final String DIRECTORIES = "rollup.directories.1";
 
     /**
-     * For each {@link Section}, one page for each member, so that a query reads one range. An empty
-     * page is a section that was left out.
+     * For each {@link RollupSection}, one page for each member, so that a query reads one range. An
+     * empty page is a section that was left out.
      */
     static final String SECTIONS = "rollup.sections.1";
 
@@ -26,8 +26,8 @@ public final class RollupPart implements IndexPart {
     public RollupPart() {}
 
     /** The number of a page of {@link #SECTIONS}; -1 if the file has none for the section. */
-    static int page(IndexFile file, int member, Section section) {
-        int number = Section.number(section);
+    static int page(IndexFile file, int member, RollupSection section) {
+        int number = RollupSection.number(section);
         int page = number * file.members().size() + member;
         return number < 0 || page >= file.pageCount(SECTIONS) ? -1 : page;
     }
@@ -44,9 +44,10 @@ public final class RollupPart implements IndexPart {
     @Override
     public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
             throws IOException {
-        for (int from = 0; from < Section.ALL.size(); ) {
+        for (int from = 0; from < RollupSection.ALL.size(); ) {
             int to = from + 1;
-            while (to < Section.ALL.size() && bytes(blocks, from, to + 1) <= memoryBytes / 2) {
+            while (to < RollupSection.ALL.size()
+                    && bytes(blocks, from, to + 1) <= memoryBytes / 2) {
                 to++;
             }
             copy(blocks, from, to, out);

@@ -34,7 +34,7 @@ final class RollupRead {
     private final Bits selected;
 
     /** The sections that it needs, with the numbers of their pages. */
-    private final Map<Section, Integer> needed = new LinkedHashMap<>();
+    private final Map<RollupSection, Integer> needed = new LinkedHashMap<>();
 
     private List<Candidate> exemplars = List.of();
 
@@ -62,7 +62,8 @@ final class RollupRead {
             if (!reading.selected.any(groups.start(tier), groups.start(tier + 1))) {
                 continue;
             }
-            List<Section> candidates = List.of(new Section.OfExemplars(query.view(), tier));
+            List<RollupSection> candidates =
+                    List.of(new RollupSection.OfExemplars(query.view(), tier));
             if (!reading.needSmallest(reading.sources(tier), file, member)
                     || (query.hasExemplars() && !reading.needSmallest(candidates, file, member))) {
                 return Optional.empty();
@@ -81,23 +82,23 @@ final class RollupRead {
     }
 
     /** The sections that each have what the function adds up, in cells that fit the axis. */
-    private List<Section> sources(int tier) {
+    private List<RollupSection> sources(int tier) {
         if (query.precision().isEmpty()) {
             return timeline.fits(axis, Layer.HOUR_NANOS)
-                    ? List.of(new Section.OfTotals(query.view(), tier))
+                    ? List.of(new RollupSection.OfTotals(query.view(), tier))
                     : List.of();
         }
         return Arrays.stream(Layer.values())
                 .filter(layer -> layer.precision.compareTo(query.precision().get()) >= 0)
                 .filter(layer -> timeline.fits(axis, layer.cellNanos()))
-                .<Section>map(layer -> new Section.OfCounts(query.view(), tier, layer))
+                .<RollupSection>map(layer -> new RollupSection.OfCounts(query.view(), tier, layer))
                 .toList();
     }
 
-    private boolean needSmallest(List<Section> sections, IndexFile file, int member) {
-        Section smallest = null;
+    private boolean needSmallest(List<RollupSection> sections, IndexFile file, int member) {
+        RollupSection smallest = null;
         long least = Long.MAX_VALUE;
-        for (Section section : sections) {
+        for (RollupSection section : sections) {
             int page = RollupPart.page(file, member, section);
             long bytes = page < 0 ? 0 : file.pageBytes(RollupPart.SECTIONS, page);
             if (bytes > 0 && bytes < least) {
@@ -130,8 +131,8 @@ final class RollupRead {
         boolean inLastQuarter = timeline.overlaps(lastQuarter * ExemplarSlots.QUARTER_NANOS, end);
         long periodNanos = 0;
         boolean histogram = query.precision().equals(Optional.of(Precision.POWERS_OF_TWO));
-        for (Map.Entry<Section, Integer> entry : needed.entrySet()) {
-            if (!(entry.getKey() instanceof Section.OfExemplars(View _, int tier))) {
+        for (Map.Entry<RollupSection, Integer> entry : needed.entrySet()) {
+            if (!(entry.getKey() instanceof RollupSection.OfExemplars(RollupView _, int tier))) {
                 continue;
             }
             PageInput in = new PageInput(pages.get(entry.getValue()));
@@ -169,20 +170,20 @@ final class RollupRead {
             return;
         }
         IntUnaryOperator seriesOfGroup = series.groups(evaluation, query.by());
-        for (Map.Entry<Section, Integer> entry : needed.entrySet()) {
-            Section section = entry.getKey();
+        for (Map.Entry<RollupSection, Integer> entry : needed.entrySet()) {
+            RollupSection section = entry.getKey();
             PageInput in = new PageInput(pages.get(entry.getValue()));
             int to = groups.start(section.tier() + 1);
             for (int group = groups.start(section.tier()); group < to; group++) {
                 switch (section) {
-                    case Section.OfCounts counts -> {
+                    case RollupSection.OfCounts counts -> {
                         ByteBuffer encoded = in.readSlice();
                         if (selected.get(group)) {
                             addCounts(encoded, counts.layer(), group, seriesOfGroup, series);
                         }
                     }
-                    case Section.OfTotals _ -> addTotals(in, group, seriesOfGroup, series);
-                    case Section.OfExemplars _ -> {}
+                    case RollupSection.OfTotals _ -> addTotals(in, group, seriesOfGroup, series);
+                    case RollupSection.OfExemplars _ -> {}
                 }
             }
         }
@@ -202,7 +203,7 @@ final class RollupRead {
         int target = -1;
         int interval = -1;
         long lastCell = -1; // that is known to be in that interval
-        for (Counts.Reader in = new Counts.Reader(encoded); in.next(); ) {
+        for (GroupCounts.Reader in = new GroupCounts.Reader(encoded); in.next(); ) {
             if (in.cell > lastCell) {
                 long time = timeline.timeOf(in.cell, cellNanos);
                 if (time > axis.endNanos()) {

@@ -18,7 +18,7 @@ final class TierBuilder {
     /** Every query reads the texts of all groups. */
     private static final int MAX_TEXT_CHARS = 1 << 19;
 
-    private final View view;
+    private final RollupView view;
     private final int maxGroups;
     private final Map<List<Object>, Integer> numbers = new HashMap<>();
     private final Map<String, String> texts = new HashMap<>();
@@ -31,7 +31,7 @@ final class TierBuilder {
     /** Null if the view has none, or they took too much memory. */
     private Periods periods;
 
-    TierBuilder(View view, int maxGroups, TierCounts counts, Periods periods) {
+    TierBuilder(RollupView view, int maxGroups, TierCounts counts, Periods periods) {
         this.view = view;
         this.maxGroups = maxGroups;
         this.counts = counts;
@@ -43,7 +43,7 @@ final class TierBuilder {
         return groups;
     }
 
-    /** The dropped dimensions, as {@link View#bit}s. */
+    /** The dropped dimensions, as {@link RollupView#bit}s. */
     int dropped() {
         return dropped;
     }
@@ -149,19 +149,28 @@ final class TierBuilder {
     }
 
     /** Adds the pages of those of some sections that are this tier's and could be built. */
-    void addPages(int tier, List<Section> sections, long maxPageBytes, Map<Section, byte[]> pages)
+    void addPages(
+            int tier,
+            List<RollupSection> sections,
+            long maxPageBytes,
+            Map<RollupSection, byte[]> pages)
             throws IOException {
         List<Layer> layers =
                 Arrays.stream(Layer.values())
-                        .filter(layer -> sections.contains(new Section.OfCounts(view, tier, layer)))
+                        .filter(
+                                layer ->
+                                        sections.contains(
+                                                new RollupSection.OfCounts(view, tier, layer)))
                         .toList();
         counts.pages(layers, maxPageBytes)
-                .forEach((layer, page) -> pages.put(new Section.OfCounts(view, tier, layer), page));
-        if (periods != null && sections.contains(new Section.OfExemplars(view, tier))) {
-            pages.put(new Section.OfExemplars(view, tier), periods.exemplars());
+                .forEach(
+                        (layer, page) ->
+                                pages.put(new RollupSection.OfCounts(view, tier, layer), page));
+        if (periods != null && sections.contains(new RollupSection.OfExemplars(view, tier))) {
+            pages.put(new RollupSection.OfExemplars(view, tier), periods.exemplars());
         }
-        if (periods != null && sections.contains(new Section.OfTotals(view, tier))) {
-            pages.put(new Section.OfTotals(view, tier), periods.totals());
+        if (periods != null && sections.contains(new RollupSection.OfTotals(view, tier))) {
+            pages.put(new RollupSection.OfTotals(view, tier), periods.totals());
         }
     }
 }

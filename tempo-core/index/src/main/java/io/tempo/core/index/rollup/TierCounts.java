@@ -23,8 +23,8 @@ final class TierCounts {
 
     private final long maxBufferBytes;
     private final long maxBytes;
-    private final Counts.Coarsener coarsener;
-    private List<Counts> buffers = new ArrayList<>();
+    private final GroupCounts.Coarsener coarsener;
+    private List<GroupCounts> buffers = new ArrayList<>();
     private long bufferedBytes;
     private boolean hasSpilled;
     private List<Runs> kept = List.of(new Runs(Layer.SECOND_SKETCHES));
@@ -46,14 +46,14 @@ final class TierCounts {
             return byGroup.get(group);
         }
 
-        void add(int group, Counts sorted, Layer itsLayer) {
+        void add(int group, GroupCounts sorted, Layer itsLayer) {
             byte[] run = coarsener.convert(sorted, itsLayer, layer).encode();
             of(group).add(run);
             bytes += run.length + RUN_BYTES;
         }
 
-        Counts merged(int group) throws IOException {
-            Counts counts = new Counts();
+        GroupCounts merged(int group) throws IOException {
+            GroupCounts counts = new GroupCounts();
             for (byte[] run : byGroup.get(group)) {
                 counts.add(run);
             }
@@ -78,7 +78,7 @@ final class TierCounts {
      *
      * @param maxBytes of each layer
      */
-    TierCounts(long maxBufferBytes, long maxBytes, Counts.Coarsener coarsener) {
+    TierCounts(long maxBufferBytes, long maxBytes, GroupCounts.Coarsener coarsener) {
         this.maxBufferBytes = maxBufferBytes;
         this.maxBytes = maxBytes;
         this.coarsener = coarsener;
@@ -90,7 +90,7 @@ final class TierCounts {
             buffers.add(null);
         }
         if (buffers.get(group) == null) {
-            buffers.set(group, new Counts());
+            buffers.set(group, new GroupCounts());
         }
         buffers.get(group)
                 .add((startNanos - 1) / Layer.SECOND_NANOS, Precision.bin(durationNanos), 1);
@@ -102,9 +102,9 @@ final class TierCounts {
 
     /** Merges groups: each gets a new number, and those with the same are one. */
     void renumber(int[] numbers, int groups) {
-        List<Counts> merged = new ArrayList<>(Collections.nCopies(groups, null));
+        List<GroupCounts> merged = new ArrayList<>(Collections.nCopies(groups, null));
         for (int group = 0; group < buffers.size(); group++) {
-            Counts buffer = buffers.get(group);
+            GroupCounts buffer = buffers.get(group);
             if (merged.get(numbers[group]) == null) {
                 merged.set(numbers[group], buffer);
             } else if (buffer != null) {
@@ -123,7 +123,7 @@ final class TierCounts {
 
     private void spill() throws IOException {
         for (int group = 0; group < buffers.size(); group++) {
-            Counts buffer = buffers.set(group, null);
+            GroupCounts buffer = buffers.set(group, null);
             if (buffer != null) {
                 buffer.sort();
                 for (Runs runs : kept) {
@@ -165,7 +165,7 @@ final class TierCounts {
         if (hasSpilled) {
             spill();
         } else if (bufferedBytes > 0) {
-            buffers.forEach(Counts::sort);
+            buffers.forEach(GroupCounts::sort);
             bufferedBytes = 0;
         }
         Map<Layer, byte[]> pages = new EnumMap<>(Layer.class);
@@ -175,7 +175,7 @@ final class TierCounts {
                     .filter(layer -> runs.layer.covers(layer) && !pages.containsKey(layer))
                     .forEach(layer -> open.put(layer, new PageOutput()));
             for (int group = 0; group < buffers.size() && !open.isEmpty(); group++) {
-                Counts counts = hasSpilled ? runs.merged(group) : buffers.get(group);
+                GroupCounts counts = hasSpilled ? runs.merged(group) : buffers.get(group);
                 open.forEach(
                         (layer, page) ->
                                 page.writeBytes(

@@ -37,7 +37,7 @@ final class ViewBuilder {
     /** Odd, so that products with it differ as their factors do. */
     private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
-    private final View view;
+    private final RollupView view;
     private final List<Dimension> dimensions;
     private final List<TierBuilder> tiers = new ArrayList<>();
 
@@ -49,11 +49,11 @@ final class ViewBuilder {
      * @param tierBytes memory for a tier's buffer; its layers and exemplars get multiples of it
      */
     ViewBuilder(
-            View view,
+            RollupView view,
             int maxGroups,
             long maxShortCells,
             long tierBytes,
-            Counts.Coarsener coarsener) {
+            GroupCounts.Coarsener coarsener) {
         this.view = view;
         this.dimensions = view.dimensions;
         for (int tier = 0; tier < view.tiers(); tier++) {
@@ -63,13 +63,13 @@ final class ViewBuilder {
                             maxGroups,
                             new TierCounts(
                                     tierBytes, view.layerShares(tier) * tierBytes, coarsener),
-                            view == View.OPERATIONS
+                            view == RollupView.OPERATIONS
                                     ? new Periods((2 + tier) * tierBytes, maxShortCells)
                                     : null));
         }
-        if (view == View.OPERATIONS) {
+        if (view == RollupView.OPERATIONS) {
             // Naming all statements would take longer than everything else in this view.
-            tiers.get(View.INNER).drop(Dimension.OPERATION);
+            tiers.get(RollupView.INNER).drop(Dimension.OPERATION);
         }
     }
 
@@ -132,7 +132,7 @@ final class ViewBuilder {
                                     ? NumberField.SPAN_DURATION
                                     : NumberField.TRACE_DURATION);
             this.firstSpan = table.traceSpanStart();
-            this.operations = view == View.OPERATIONS ? Operations.of(table) : null;
+            this.operations = view == RollupView.OPERATIONS ? Operations.of(table) : null;
             this.meeting = Bits.none(table.spanCount());
             dimensions.stream()
                     .filter(dimension -> !(dimension.expression() instanceof Field))
@@ -286,8 +286,9 @@ final class ViewBuilder {
     }
 
     /** The pages of those of some sections that are this view's and could be built. */
-    Map<Section, byte[]> pages(List<Section> sections, long maxPageBytes) throws IOException {
-        Map<Section, byte[]> pages = new HashMap<>();
+    Map<RollupSection, byte[]> pages(List<RollupSection> sections, long maxPageBytes)
+            throws IOException {
+        Map<RollupSection, byte[]> pages = new HashMap<>();
         for (int tier = 0; tier < tiers.size(); tier++) {
             tiers.get(tier).addPages(tier, sections, maxPageBytes, pages);
         }

@@ -33,14 +33,14 @@ import java.util.Optional;
 /**
  * One function of a query, translated to the groups of a view. Immutable.
  *
- * @param dimensions those that it reads, as {@link View#bit}s
+ * @param dimensions those that it reads, as {@link RollupView#bit}s
  * @param conditions the parts of the filter
  * @param filter selects rows of {@link Groups#table()}
  * @param by fields of these rows
  * @param precision that it needs of counts; empty if it needs {@link Totals} instead
  */
 record ViewQuery(
-        View view,
+        RollupView view,
         int dimensions,
         List<Condition> conditions,
         QueryPlan filter,
@@ -66,7 +66,7 @@ record ViewQuery(
 
     /** Empty if no view has all that the function needs. */
     static Optional<ViewQuery> of(Aggregation aggregation) {
-        for (View view : View.values()) {
+        for (RollupView view : RollupView.values()) {
             Optional<ViewQuery> query = new Translation(view).of(aggregation);
             if (query.isPresent()) {
                 return query;
@@ -90,14 +90,14 @@ record ViewQuery(
 
     /** Replaces conditions by the columns of a view's groups, and notes if anything is left. */
     private static final class Translation {
-        private final View view;
+        private final RollupView view;
         private final List<Condition> conditions = new ArrayList<>();
         private final List<String> required;
         private final List<String> unmet;
         private boolean covered = true;
         private int dimensions;
 
-        Translation(View view) {
+        Translation(RollupView view) {
             this.view = view;
             this.required = view.conditions.stream().map(FieldExpression::text).toList();
             this.unmet = new ArrayList<>(required);
@@ -108,7 +108,7 @@ record ViewQuery(
             Optional<Precision> precision = precision(function);
             ExemplarSlots exemplars = aggregation.exemplars();
             boolean wantsExemplars = exemplars.count() > 0;
-            if (((wantsExemplars || precision.isEmpty()) && view != View.OPERATIONS)
+            if (((wantsExemplars || precision.isEmpty()) && view != RollupView.OPERATIONS)
                     || !function.argument().map(this::isMeasure).orElse(true)) {
                 return Optional.empty();
             }

@@ -36,7 +36,7 @@ final class ConditionMatcher {
         this.summary = Summary.of(file);
     }
 
-    /** Those of some row groups in which it may hold; a new set. */
+    /** The given row groups in which the condition may hold; a new set. */
     BitSet matching(Condition condition, BitSet among) throws IOException {
         if (among.isEmpty()) {
             return new BitSet();
@@ -124,7 +124,7 @@ final class ConditionMatcher {
         return kept;
     }
 
-    /** Those of some row groups for which a comparison is looked up in the needles. */
+    /** The given row groups for which a comparison is looked up in the needles. */
     private BitSet hashed(Comparison comparison, BitSet among) {
         if (comparison.operator() != Operator.EQUAL || FieldNames.isDuration(comparison.field())) {
             return new BitSet();

@@ -43,7 +43,7 @@ public final class IndexSearch {
         this.file = file;
     }
 
-    /** Those of some row groups that have data in a window, and where a condition may hold. */
+    /** The given row groups that have data in a window, and where a condition may hold. */
     public BitSet matching(BitSet among, Window window, Condition condition) throws IOException {
         BitSet kept = RowGroups.copy(among);
         for (int g = among.nextSetBit(0); g >= 0; g = among.nextSetBit(g + 1)) {
@@ -84,7 +84,7 @@ public final class IndexSearch {
         return ranges.lastEndWithin(window.startNanos, window.endNanos);
     }
 
-    /** Those of some row groups whose tags are all in a window, and all in the summary. */
+    /** The given row groups whose tags are all in a window, and all in the summary. */
     public BitSet withTagsWithin(BitSet among, Window window) throws IOException {
         List<RowGroupTimes> times = TimesPart.of(file);
         BitSet kept = RowGroups.both(among, Summary.of(file).coverage().tags());
@@ -115,7 +115,7 @@ public final class IndexSearch {
         return RowGroups.copy(rowGroups);
     }
 
-    /** Those of some row groups that may have a name which has not been collected. */
+    /** The given row groups that may have a name which has not been collected. */
     public BitSet withOtherThan(BitSet among, TagNames names) throws IOException {
         Summary summary = Summary.of(file);
         BitSet kept = RowGroups.without(among, summary.coverage().fields());
@@ -153,7 +153,7 @@ public final class IndexSearch {
         return listed;
     }
 
-    /** Those of some row groups that may have a value which has not been collected. */
+    /** The given row groups that may have a value which has not been collected. */
     public BitSet withOtherThan(BitSet among, TagValues values) throws IOException {
         Summary summary = Summary.of(file);
         BitSet kept = RowGroups.without(among, summary.coverage().fields());

@@ -18,7 +18,7 @@ final class WordMatcher {
 
     private WordMatcher() {}
 
-    /** Those of some row groups that may have the words; a new set. */
+    /** The given row groups that may have the words; a new set. */
     static BitSet matching(IndexFile file, SearchWords words, BitSet among) throws IOException {
         Summary summary = Summary.of(file);
         BitSet listed = RowGroups.both(among, summary.coverage().fields());

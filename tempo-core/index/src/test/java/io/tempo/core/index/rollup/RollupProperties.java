@@ -56,7 +56,7 @@ class RollupProperties {
     @Property(tries = 200)
     void countsAreReadBackAndDamagedOnesEndCleanly(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
-        Counts counts = new Counts();
+        GroupCounts counts = new GroupCounts();
         Map<Long, Long> expected = new TreeMap<>();
         long cells = 1L << random.nextInt(33);
         int bins = 1 << random.nextInt(13);
@@ -83,7 +83,8 @@ class RollupProperties {
 
     private static Map<Long, Long> decode(byte[] encoded) throws IOException {
         Map<Long, Long> found = new TreeMap<>();
-        for (Counts.Reader in = new Counts.Reader(ByteBuffer.wrap(encoded)); in.next(); ) {
+        for (GroupCounts.Reader in = new GroupCounts.Reader(ByteBuffer.wrap(encoded));
+                in.next(); ) {
             found.merge(in.cell * 100_000 + in.bin, in.count, Long::sum);
         }
         return found;

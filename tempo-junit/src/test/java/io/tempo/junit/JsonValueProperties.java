@@ -8,7 +8,7 @@ import net.jqwik.api.Property;
 
 import java.util.stream.Collectors;
 
-final class JsonProperties {
+final class JsonValueProperties {
 
     private static String document(String text, long number) {
         String escaped =
@@ -24,7 +24,7 @@ final class JsonProperties {
 
     @Property(tries = 200)
     void readsWhatWasWritten(@ForAll String text, @ForAll long number) {
-        Json json = Json.parse(document(text, number));
+        JsonValue json = JsonValue.parse(document(text, number));
         assertThat(json.get("a").items()).hasSize(4);
         assertThat(json.get("a").items().get(0).text()).isEqualTo(text + "\n\"");
         assertThat(json.get("a").items().get(1).number()).isEqualTo(number);
@@ -35,7 +35,10 @@ final class JsonProperties {
     @Property(tries = 200)
     void refusesACutDocument(@ForAll String text, @ForAll int cut) {
         String whole = document(text, 1);
-        assertThatThrownBy(() -> Json.parse(whole.substring(0, Math.floorMod(cut, whole.length()))))
+        assertThatThrownBy(
+                        () ->
+                                JsonValue.parse(
+                                        whole.substring(0, Math.floorMod(cut, whole.length()))))
                 .hasMessageContaining("not valid JSON");
     }
 }

@@ -7,53 +7,53 @@ import static io.tempo.core.index.rollup.Layer.SECOND_SKETCHES;
 import static io.tempo.core.index.rollup.Layer.STEP_COUNTS;
 import static io.tempo.core.index.rollup.Layer.STEP_HISTOGRAMS;
 import static io.tempo.core.index.rollup.Layer.STEP_SKETCHES;
-import static io.tempo.core.index.rollup.View.CALLS;
-import static io.tempo.core.index.rollup.View.INNER;
-import static io.tempo.core.index.rollup.View.LINKS;
-import static io.tempo.core.index.rollup.View.OPERATIONS;
-import static io.tempo.core.index.rollup.View.REQUESTS;
-import static io.tempo.core.index.rollup.View.ROOTS;
-import static io.tempo.core.index.rollup.View.TRACES;
+import static io.tempo.core.index.rollup.RollupView.CALLS;
+import static io.tempo.core.index.rollup.RollupView.INNER;
+import static io.tempo.core.index.rollup.RollupView.LINKS;
+import static io.tempo.core.index.rollup.RollupView.OPERATIONS;
+import static io.tempo.core.index.rollup.RollupView.REQUESTS;
+import static io.tempo.core.index.rollup.RollupView.ROOTS;
+import static io.tempo.core.index.rollup.RollupView.TRACES;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** One page of a block's rollup: something about the groups of one tier of a view. */
-sealed interface Section {
+sealed interface RollupSection {
 
-    View view();
+    RollupView view();
 
     int tier();
 
-    /** For each group, its {@link Counts} after their length in bytes. */
-    record OfCounts(View view, int tier, Layer layer) implements Section {}
+    /** For each group, its {@link GroupCounts} after their length in bytes. */
+    record OfCounts(RollupView view, int tier, Layer layer) implements RollupSection {}
 
     /** The {@link Candidate}s for exemplars. */
-    record OfExemplars(View view, int tier) implements Section {}
+    record OfExemplars(RollupView view, int tier) implements RollupSection {}
 
     /** The {@link Totals} of each group and hour. */
-    record OfTotals(View view, int tier) implements Section {}
+    record OfTotals(RollupView view, int tier) implements RollupSection {}
 
     /** The sections for the first screens of the web UI and of Traces Drilldown. */
-    List<Section> BASIC = basic();
+    List<RollupSection> BASIC = basic();
 
     /** The sections for other steps and for edges inside cells, and those that only save time. */
-    List<Section> FINE = fine();
+    List<RollupSection> FINE = fine();
 
     /**
      * All sections in their stored order. It is also the order of their importance, in which they
      * are kept while the size budget lasts. New ones are appended: a file may have fewer or more.
      */
-    List<Section> ALL = Stream.concat(BASIC.stream(), FINE.stream()).toList();
+    List<RollupSection> ALL = Stream.concat(BASIC.stream(), FINE.stream()).toList();
 
     /** The place of a section in {@link #ALL}; -1 if it is never stored. */
-    static int number(Section section) {
+    static int number(RollupSection section) {
         return ALL.indexOf(section);
     }
 
-    private static List<Section> basic() {
-        List<Section> all = new ArrayList<>();
+    private static List<RollupSection> basic() {
+        List<RollupSection> all = new ArrayList<>();
         add(all, TRACES, 0, STEP_COUNTS, STEP_HISTOGRAMS, SECOND_SKETCHES);
         add(all, OPERATIONS, ROOTS, SECOND_SKETCHES, SECOND_COUNTS, STEP_SKETCHES);
         add(all, OPERATIONS, ROOTS, HOUR_SKETCHES, STEP_HISTOGRAMS, STEP_COUNTS);
@@ -74,8 +74,8 @@ sealed interface Section {
         return List.copyOf(all);
     }
 
-    private static List<Section> fine() {
-        List<Section> all = new ArrayList<>();
+    private static List<RollupSection> fine() {
+        List<RollupSection> all = new ArrayList<>();
         add(all, TRACES, 0, SECOND_COUNTS, HOUR_SKETCHES);
         add(all, OPERATIONS, REQUESTS, SECOND_COUNTS);
         add(all, OPERATIONS, INNER, SECOND_COUNTS);
@@ -89,7 +89,7 @@ sealed interface Section {
         return List.copyOf(all);
     }
 
-    private static void add(List<Section> all, View view, int tier, Layer... layers) {
+    private static void add(List<RollupSection> all, RollupView view, int tier, Layer... layers) {
         for (Layer layer : layers) {
             all.add(new OfCounts(view, tier, layer));
         }

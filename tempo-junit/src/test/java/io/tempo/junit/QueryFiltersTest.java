@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-final class QueryTextTest {
+final class QueryFiltersTest {
 
     @Test
     void splitsOutsideStringsAndParentheses() {
         assertThat(
-                        QueryText.conditions(
+                        QueryFilters.conditions(
                                 "{name=\"a\\\" && }\" && (.b || .c)} >> { .d = `}` } | by(.\"{\")"
                                         + " && {}"))
                 .containsExactly(
@@ -21,8 +21,9 @@ final class QueryTextTest {
 
     @Test
     void restrictsEveryFilter() {
-        assertThat(QueryText.restrict("{} >> {.a || .b = \"$1\"}", ".new"))
+        assertThat(QueryFilters.restrict("{} >> {.a || .b = \"$1\"}", ".new"))
                 .isEqualTo("{ .new } >> { .new && (.a || .b = \"$1\") }");
-        assertThat(QueryText.restrict("count() > 1", ".new")).isEqualTo("{ .new } | count() > 1");
+        assertThat(QueryFilters.restrict("count() > 1", ".new"))
+                .isEqualTo("{ .new } | count() > 1");
     }
 }

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The requests of one side of a comparison: its sample without the {@link Fragments}. */
-final class Traffic {
+final class SideRequests {
 
     private static final int TRACES = 1000;
 
@@ -47,7 +47,8 @@ final class Traffic {
     private final long storedTraces;
     private final SampleSize size;
 
-    private Traffic(Population population, Optional<Calibration> counts, List<WeightedTrace> all) {
+    private SideRequests(
+            Population population, Optional<Calibration> counts, List<WeightedTrace> all) {
         this.population = population;
         this.counts = counts;
         this.uniformShare = population.uniformShare();
@@ -62,7 +63,7 @@ final class Traffic {
     }
 
     /** Counts a selection, and draws its sample. */
-    static Traffic of(TraceSource source, Selection selection) throws InterruptedException {
+    static SideRequests of(TraceSource source, Selection selection) throws InterruptedException {
         Kind[] kinds = {Kind.TRACE, Kind.ERROR, Kind.ENTRY, Kind.INNER};
         Population population = Population.of(source, selection, selection.seconds(), kinds);
         Tally stored = population.census().traces();
@@ -71,14 +72,14 @@ final class Traffic {
             population = population.scanned();
         }
         if (!population.isCounted()) {
-            return new Traffic(
+            return new SideRequests(
                     population, Optional.empty(), draw(population, selection, 2 * TRACES));
         }
         List<WeightedTrace> drawn = draw(population, selection.everything(), TRACES);
         Calibration counts =
                 new Calibration(
                         withoutPartial(drawn, population.uniformShare()), population.census());
-        return new Traffic(population, Optional.of(counts), counts.traces());
+        return new SideRequests(population, Optional.of(counts), counts.traces());
     }
 
     private static List<WeightedTrace> draw(Population population, Selection tested, int traces)
@@ -144,7 +145,7 @@ final class Traffic {
     }
 
     /** The same without the traces that another side has. */
-    Traffic without(Traffic other) throws InterruptedException {
+    SideRequests without(SideRequests other) throws InterruptedException {
         Set<TraceId> theirs =
                 other.all.stream().map(WeightedTrace::id).collect(toCollection(HashSet::new));
         boolean overlaps = population.selection().overlaps(other.population.selection());
@@ -153,7 +154,7 @@ final class Traffic {
                     other.population.among(
                             Lists.transform(all, WeightedTrace::member), population.copies()));
         }
-        return new Traffic(
+        return new SideRequests(
                 population,
                 counts.filter(_ -> !overlaps),
                 all.stream().filter(one -> !theirs.contains(one.id())).toList());

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 // The lists are unmodifiable, and so are the records in them.
 @SuppressWarnings("ImmutableEnumChecker")
-enum View {
+enum RollupView {
     /** One span of each trace, for the heat map of a search. */
     TRACES(
             Intrinsic.TRACE_DURATION,
@@ -75,7 +75,7 @@ enum View {
 
     final List<FieldExpression> conditions;
 
-    View(Intrinsic measure, List<Dimension> dimensions, String... conditions) {
+    RollupView(Intrinsic measure, List<Dimension> dimensions, String... conditions) {
         this.measure = measure;
         this.dimensions = dimensions;
         this.conditions = Stream.of(conditions).map(Dimension::condition).toList();

@@ -3,9 +3,9 @@ package io.tempo.querier.map;
 import io.tempo.querier.diagnosis.Selection;
 
 /** Writes queries for spans anywhere in the traces of a selection. */
-final class TraceSpans {
+final class SpanQueries {
 
-    private TraceSpans() {}
+    private SpanQueries() {}
 
     /**
      * The query for the spans that meet a condition.

@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Finds the filters and conditions in a query that Tempo has accepted, without parsing TraceQL. */
-final class QueryText {
+final class QueryFilters {
 
     private static final String STRING = "\"(?:[^\"\\\\]++|\\\\.)*+\"|`[^`]*+`";
 
@@ -18,7 +18,7 @@ final class QueryText {
 
     private static final Pattern TOKEN = Pattern.compile(STRING + "|[()]|&&|\\|\\|");
 
-    private QueryText() {}
+    private QueryFilters() {}
 
     /**
      * The parts of a query that are queries themselves, without repeats: each operand of {@code &&}

@@ -14,7 +14,7 @@ import java.util.List;
  * @param cpuSeconds for a million spans
  * @param peakMegabytes resident memory, in MiB
  */
-record Figures(
+record ServerFigures(
         long rate,
         double cpuSeconds,
         long peakMegabytes,
@@ -42,16 +42,16 @@ record Figures(
     }
 
     /** Without any figures if there is no such file. */
-    static Figures readOrEmpty(Path file) throws IOException {
-        return Files.exists(file) ? read(file) : new Figures(0, 0, 0, List.of(), List.of());
+    static ServerFigures readOrEmpty(Path file) throws IOException {
+        return Files.exists(file) ? read(file) : new ServerFigures(0, 0, 0, List.of(), List.of());
     }
 
-    static Figures read(Path file) throws IOException {
-        return new ObjectMapper().readValue(file.toFile(), Figures.class);
+    static ServerFigures read(Path file) throws IOException {
+        return new ObjectMapper().readValue(file.toFile(), ServerFigures.class);
     }
 
-    Figures withSettled(List<Answer> answers) {
-        return new Figures(rate, cpuSeconds, peakMegabytes, underIngest, answers);
+    ServerFigures withSettled(List<Answer> answers) {
+        return new ServerFigures(rate, cpuSeconds, peakMegabytes, underIngest, answers);
     }
 
     void write(Path file) throws IOException {

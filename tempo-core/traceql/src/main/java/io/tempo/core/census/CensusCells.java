@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /** Sparse counts by step and by bin of durations. Not thread-safe. */
-public final class Cells {
+public final class CensusCells {
 
     static final int STEP_BITS = 33;
     private static final int BIN_BITS = 8;

@@ -9,18 +9,18 @@ import java.util.Map;
  * A value of a JSON answer (RFC 8259). A library would land on the user's class path. Protobuf's
  * JSON omits empty fields, so a missing value reads as empty.
  *
- * @param value a map or list of {@code Json}; the text of a string, number or literal; or null
+ * @param value a map or list of {@code JsonValue}; the text of a string, number or literal; or null
  */
-record Json(Object value) {
+record JsonValue(Object value) {
 
-    private static final Json MISSING = new Json(null);
+    private static final JsonValue MISSING = new JsonValue(null);
 
     /**
      * Parses a document.
      *
      * @throws IllegalStateException if it is malformed
      */
-    static Json parse(String text) {
+    static JsonValue parse(String text) {
         Parser parser = new Parser(text);
         try {
             return parser.value();
@@ -29,8 +29,8 @@ record Json(Object value) {
         }
     }
 
-    Json get(String field) {
-        return value instanceof Map<?, ?> map && map.get(field) instanceof Json json
+    JsonValue get(String field) {
+        return value instanceof Map<?, ?> map && map.get(field) instanceof JsonValue json
                 ? json
                 : MISSING;
     }
@@ -39,16 +39,16 @@ record Json(Object value) {
         return value != null;
     }
 
-    List<Json> items() {
+    List<JsonValue> items() {
         return value instanceof List<?> list
-                ? list.stream().map(Json.class::cast).toList()
+                ? list.stream().map(JsonValue.class::cast).toList()
                 : List.of();
     }
 
     /** The values of an object's fields. */
-    List<Json> fields() {
+    List<JsonValue> fields() {
         return value instanceof Map<?, ?> map
-                ? map.values().stream().map(Json.class::cast).toList()
+                ? map.values().stream().map(JsonValue.class::cast).toList()
                 : List.of();
     }
 
@@ -69,9 +69,9 @@ record Json(Object value) {
             this.text = text;
         }
 
-        Json value() {
+        JsonValue value() {
             if (take('{')) {
-                Map<String, Json> fields = new LinkedHashMap<>();
+                Map<String, JsonValue> fields = new LinkedHashMap<>();
                 while (!take('}')) {
                     expect(fields.isEmpty() || take(','));
                     expect(take('"'));
@@ -79,18 +79,18 @@ record Json(Object value) {
                     expect(take(':'));
                     fields.put(name, value());
                 }
-                return new Json(fields);
+                return new JsonValue(fields);
             }
             if (take('[')) {
-                List<Json> items = new ArrayList<>();
+                List<JsonValue> items = new ArrayList<>();
                 while (!take(']')) {
                     expect(items.isEmpty() || take(','));
                     items.add(value());
                 }
-                return new Json(items);
+                return new JsonValue(items);
             }
             if (take('"')) {
-                return new Json(string());
+                return new JsonValue(string());
             }
             int start = position;
             while ("+-.0123456789Eaeflnrstu".indexOf(text.charAt(position)) >= 0) {
@@ -98,7 +98,7 @@ record Json(Object value) {
             }
             expect(position > start);
             String word = text.substring(start, position);
-            return word.equals("null") ? MISSING : new Json(word);
+            return word.equals("null") ? MISSING : new JsonValue(word);
         }
 
         /** Reads the rest of a string whose opening quote has been taken. */

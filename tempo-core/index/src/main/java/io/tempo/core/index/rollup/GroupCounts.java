@@ -11,7 +11,7 @@ import java.util.Arrays;
  * them are written with a {@link BitOutput}. Where most counts are 1, a place is repeated instead
  * of having a count. A span then takes about two bytes at the finest resolution.
  */
-final class Counts {
+final class GroupCounts {
 
     private static final int COUNT_BITS = 15;
     private static final int BIN_BITS = 14;
@@ -45,7 +45,7 @@ final class Counts {
         }
     }
 
-    void add(Counts other) {
+    void add(GroupCounts other) {
         for (int i = 0; i < other.size; i++) {
             add(other.cell(i), other.bin(i), other.count(i));
         }
@@ -73,11 +73,11 @@ final class Counts {
         private final long[] used = new long[byBin.length / Long.SIZE];
 
         /** The counts in a layer that theirs covers, sorted. */
-        Counts convert(Counts counts, Layer from, Layer to) {
+        GroupCounts convert(GroupCounts counts, Layer from, Layer to) {
             if (from == to) {
                 return counts;
             }
-            Counts coarse = new Counts();
+            GroupCounts coarse = new GroupCounts();
             int ratio = to.seconds / from.seconds;
             for (int i = 0; i < counts.size; ) {
                 long cell = counts.cell(i) / ratio;
