@@ -58,8 +58,9 @@ final class SideRequests {
         this.traces = settled.stream().filter(isRest.negate()).toList();
         this.rests = settled.stream().filter(isRest).toList();
         List<WeightedTrace> requests = all.stream().filter(isRest.negate()).toList();
-        this.storedTraces = Math.round(requests.stream().mapToDouble(WeightedTrace::stored).sum());
         this.size = SampleSize.of(requests);
+        double stored = requests.stream().mapToDouble(WeightedTrace::stored).sum();
+        this.storedTraces = Count.of(stored, Math.round(stored) <= requests.size()).rounded();
     }
 
     /** Counts a selection, and draws its sample. */

@@ -181,6 +181,25 @@ class StoredCensusProperties {
     }
 
     @Example
+    void theTracesOfASampledSideHaveTwoDigits() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(NOW, 23_456, server("web", 1).with("plan", "free"))
+                        .add(NOW, 12_345, server("web", 1).with("plan", "paid"))
+                        .inBlocks(_ -> 0);
+        Selection paid =
+                Selection.of("{ span.plan = `paid` }", RANGE.startSeconds(), RANGE.endSeconds());
+
+        ChangeReport.Side side =
+                source.ask(traces -> SpanSource.changes(traces, paid, RANGE, false)).current();
+
+        assertThat(side.sample().sampled()).isTrue();
+        assertThat(side.storedTraces())
+                .isEqualTo(side.sample().total())
+                .isIn(11_000L, 12_000L, 13_000L, 14_000L);
+    }
+
+    @Example
     void noErrorAmongTheTracesOfARareQueryIsExact() throws Exception {
         SpanSource source =
                 new SpanSource()
