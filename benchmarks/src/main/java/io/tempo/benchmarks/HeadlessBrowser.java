@@ -14,7 +14,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +34,8 @@ final class HeadlessBrowser implements AutoCloseable {
      */
     private static final String RECORD =
             """
-            Date.now = (now => () => now() - LAG_MILLIS)(Date.now);
+            const lag = Date.now() - Number(location.hash.slice(1));
+            Date.now = (now => () => now() - lag)(Date.now);
             window.setTimeout = (set => (task, millis) => (millis >= 1000 ? 0 : set(task, millis)))(setTimeout);
             window.setInterval = () => 0;
             window.exchanges = [];
@@ -92,10 +93,9 @@ final class HeadlessBrowser implements AutoCloseable {
     /**
      * Starts the browser.
      *
-     * @param lag how far the clock of pages is behind
      * @throws IOException if Chromium or chromedriver is not on the path
      */
-    HeadlessBrowser(Duration lag) throws IOException, InterruptedException {
+    HeadlessBrowser() throws IOException, InterruptedException {
         String program =
                 find("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome");
         driver =
@@ -129,9 +129,7 @@ final class HeadlessBrowser implements AutoCloseable {
                             "cmd",
                             "Page.addScriptToEvaluateOnNewDocument",
                             "params",
-                            Map.of(
-                                    "source",
-                                    RECORD.replace("LAG_MILLIS", String.valueOf(lag.toMillis())))));
+                            Map.of("source", RECORD)));
         } catch (IOException | InterruptedException e) {
             close();
             throw e;
@@ -169,9 +167,9 @@ final class HeadlessBrowser implements AutoCloseable {
         throw new IOException("chromedriver ended before it listened");
     }
 
-    /** Opens a page, and waits until it asks nothing more. */
-    List<Exchange> open(URI page) throws IOException, InterruptedException {
-        post("/url", Map.of("url", page.toString()));
+    /** Opens a page whose clock begins at some time, and waits until it asks nothing more. */
+    List<Exchange> open(URI page, Instant clock) throws IOException, InterruptedException {
+        post("/url", Map.of("url", page + "#" + clock.toEpochMilli()));
         return await();
     }
 

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -32,12 +31,9 @@ record MarketPages(
             List.of("Search", "Errors", "Changes", "Explore", "Map");
     private static final String WHO_IS_HIT = "Who is hit";
 
-    /** Ranges end now, as far as pages know, and yet all their roots have arrived. */
-    private static final Duration LAG = Duration.ofSeconds(LiveIncident.EXPORT_SECONDS);
-
     /** Opens each page on the last few seconds, so that the server's code is compiled. */
     void warmUp() throws IOException, InterruptedException {
-        try (HeadlessBrowser browser = new HeadlessBrowser(LAG)) {
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
             for (String page : PAGES) {
                 open(browser, page, MarketFilter.NONE, MarketQuestions.STEP);
             }
@@ -50,7 +46,7 @@ record MarketPages(
     int measure(long seconds) throws IOException, InterruptedException {
         int faults = 0;
         System.out.printf("%-32s      s    CPU  requests%n", "");
-        try (HeadlessBrowser browser = new HeadlessBrowser(LAG)) {
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
             for (MarketFilter filter : MarketFilter.values()) {
                 for (String page : PAGES) {
                     double cpu = cpuSeconds.getAsDouble();
@@ -72,12 +68,15 @@ record MarketPages(
             throws IOException, InterruptedException {
         long now = Instant.now().getEpochSecond();
         sender.awaitSent(now);
-        long since = Math.min(seconds, now - LAG.toSeconds() - firstSecond);
+        // All roots until then have arrived, however long the sender took to catch up.
+        Instant end = Instant.ofEpochSecond(now - LiveIncident.EXPORT_SECONDS);
+        long since = Math.min(seconds, end.getEpochSecond() - firstSecond);
         String view =
                 "?tenant=%s&p=%s&since=%ds"
                         .formatted(DaysOfTraces.TENANT, page.toLowerCase(Locale.ROOT), since);
         String query = URLEncoder.encode(filter.query, StandardCharsets.UTF_8);
-        return browser.open(api.address("/ui/" + view + (query.isEmpty() ? "" : "&q=" + query)));
+        return browser.open(
+                api.address("/ui/" + view + (query.isEmpty() ? "" : "&q=" + query)), end);
     }
 
     private int report(String page, MarketFilter filter, List<Exchange> asked, double cpuBefore) {
