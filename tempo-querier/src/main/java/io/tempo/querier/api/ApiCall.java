@@ -20,8 +20,10 @@ import java.util.concurrent.CompletionException;
  */
 record ApiCall(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants) {
 
+    /** Those of the URL's query, and the variables in its path. */
     Parameters parameters() {
-        return new Parameters(ctx.queryParams());
+        return new Parameters(
+                ctx.queryParams().toBuilder().set(ctx.pathParams().entrySet()).build());
     }
 
     Caller caller() {

@@ -75,8 +75,9 @@ final class DiagnosisApi {
                 api, caller, selection, source -> ErrorGroups.report(source, selection, step));
     }
 
-    ErrorImpact impact(String group, Parameters parameters, Caller caller)
+    ErrorImpact impact(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
+        String group = parameters.text("group").orElse("");
         Selection selection = selection(parameters, caller);
         long step = stepSeconds(parameters, selection);
         return answer(

@@ -109,7 +109,7 @@ final class McpDiagnosis {
                 JsonTrees.of(
                         group == null
                                 ? api.errors(parameters, caller)
-                                : api.impact(group, parameters, caller));
+                                : api.impact(parameters.with("group", group), caller));
         stackTraces.addTo(answer, caller);
         McpForm form = McpForm.SHORT.unlessIn(arguments);
         if (form == McpForm.SHORT) {

@@ -133,9 +133,11 @@ final class McpTools {
 
     private Tool.Content attributeValues(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        String name = inAnyScope(arguments.get("name"));
-        Parameters parameters = Parameters.NONE.with("q", arguments.get("filter-query"));
-        var values = tags.valuesV2(name, parameters, caller, PartialAnswers.unwanted()).message();
+        Parameters parameters =
+                Parameters.NONE
+                        .with(TagApi.TAG, inAnyScope(arguments.get("name")))
+                        .with("q", arguments.get("filter-query"));
+        var values = tags.valuesV2(parameters, caller, PartialAnswers.unwanted()).message();
         return Tool.Content.json(
                 "attribute-values",
                 LlmFormat.tagValues(values),

@@ -1,6 +1,6 @@
 package io.tempo.querier.api;
 
-import com.linecorp.armeria.common.HttpResponse;
+import com.google.protobuf.Message;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.encoding.StreamEncoderFactory;
 import com.linecorp.armeria.server.HttpService;
@@ -16,6 +16,7 @@ import io.tempo.core.server.Access;
 import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.core.server.PlainText;
 import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.QueryFrontend;
 
 import java.time.Clock;
@@ -123,7 +124,7 @@ public final class QueryApi implements AutoCloseable {
                 List.of(new FastGzip()));
         add(server, api + "/search", search::search);
         add(server, api + "/errors", page(diagnosis::errors));
-        add(server, api + "/errors/{group}", this::impact);
+        add(server, api + "/errors/{group}", page(diagnosis::impact));
         add(server, api + "/changes", page(diagnosis::changes));
         add(server, api + "/sampling", page(diagnosis::sampling));
         add(server, api + "/requests", page(diagnosis::requests));
@@ -134,9 +135,9 @@ public final class QueryApi implements AutoCloseable {
         add(server, api + "/query/suggest", text::suggest);
         add(server, api + "/metrics/query_range", call -> metrics.serve(call, false));
         add(server, api + "/metrics/query", call -> metrics.serve(call, true));
-        add(server, api + "/search/tags", tags::namesV1);
-        add(server, api + "/v2/search/tags", tags::namesV2);
-        add(server, "regex:^" + api + "/search/tag/(?<tagName>.+)/values$", tags::valuesV1);
+        add(server, api + "/search/tags", whole(tags::namesV1));
+        add(server, api + "/v2/search/tags", whole(tags::namesV2));
+        add(server, "regex:^" + api + "/search/tag/(?<tagName>.+)/values$", whole(tags::valuesV1));
         add(server, "regex:^" + api + "/v2/search/tag/(?<tagName>.+)/values$", tags::valuesV2);
         // Not compressed: a stream's events must not wait for each other.
         mcp.ifPresent(
@@ -169,10 +170,14 @@ public final class QueryApi implements AutoCloseable {
                         JsonTrees.of(report.of(call.parameters(), call.caller())), List.of());
     }
 
-    private HttpResponse impact(ApiCall call) throws Exception {
-        String group = call.ctx().pathParam("group");
-        return page((parameters, caller) -> diagnosis.impact(group, parameters, caller))
-                .serve(call);
+    private static <M extends Message> ApiHandler.Endpoint whole(Question<M> question) {
+        return call ->
+                call.format()
+                        .response(
+                                question.ask(
+                                        call.parameters(),
+                                        call.caller(),
+                                        PartialAnswers.unwanted()));
     }
 
     private void add(ServerBuilder server, String path, ApiHandler.Endpoint endpoint) {

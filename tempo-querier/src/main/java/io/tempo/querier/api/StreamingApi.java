@@ -21,7 +21,6 @@ import io.tempo.core.tempopb.SearchTagsResponse;
 import io.tempo.core.tempopb.SearchTagsV2Response;
 import io.tempo.core.tempopb.StreamingQuerierGrpc;
 import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.frontend.PartialAnswers;
 
 import java.math.BigDecimal;
 import java.util.concurrent.Executor;
@@ -58,27 +57,18 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
                         .with("limit", unsigned(request.getLimit()))
                         .with("spss", unsigned(request.getSpansPerSpanSet()))
                         .with(PageToken.PARAMETER, request.getPage());
-        stream(
-                client,
-                StreamedDifferences.ofList(),
-                (caller, partial) -> search.search(parameters, caller, partial));
+        stream(search::search, parameters, StreamedDifferences.ofList(), client);
     }
 
     @Override
     public void searchTags(SearchTagsRequest request, StreamObserver<SearchTagsResponse> client) {
-        stream(
-                client,
-                StreamedDifferences.ofList(),
-                (caller, partial) -> tags.namesV1(parameters(request), caller, partial));
+        stream(tags::namesV1, parameters(request), StreamedDifferences.ofList(), client);
     }
 
     @Override
     public void searchTagsV2(
             SearchTagsRequest request, StreamObserver<SearchTagsV2Response> client) {
-        stream(
-                client,
-                StreamedDifferences.ofScopedNames(),
-                (caller, partial) -> tags.namesV2(parameters(request), caller, partial));
+        stream(tags::namesV2, parameters(request), StreamedDifferences.ofScopedNames(), client);
     }
 
     private static Parameters parameters(SearchTagsRequest request) {
@@ -90,25 +80,18 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
     @Override
     public void searchTagValues(
             SearchTagValuesRequest request, StreamObserver<SearchTagValuesResponse> client) {
-        stream(
-                client,
-                StreamedDifferences.ofList(),
-                (caller, partial) ->
-                        tags.valuesV1(request.getTagName(), parameters(request), caller, partial));
+        stream(tags::valuesV1, parameters(request), StreamedDifferences.ofList(), client);
     }
 
     @Override
     public void searchTagValuesV2(
             SearchTagValuesRequest request, StreamObserver<SearchTagValuesV2Response> client) {
-        stream(
-                client,
-                StreamedDifferences.ofList(),
-                (caller, partial) ->
-                        tags.valuesV2(request.getTagName(), parameters(request), caller, partial));
+        stream(tags::valuesV2, parameters(request), StreamedDifferences.ofList(), client);
     }
 
     private static Parameters parameters(SearchTagValuesRequest request) {
         return window(request.getQuery(), request.getStart(), request.getEnd())
+                .with(TagApi.TAG, request.getTagName())
                 .with("limit", unsigned(request.getMaxTagValues()));
     }
 
@@ -122,20 +105,14 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
                         .with("exact", request.getExact())
                         .with("exemplars", unsigned(request.getExemplars()))
                         .with("maxSeries", unsigned(request.getMaxSeries()));
-        stream(
-                client,
-                UnaryOperator.identity(),
-                (caller, partial) -> metrics.range(parameters, caller, partial));
+        stream(metrics::range, parameters, UnaryOperator.identity(), client);
     }
 
     @Override
     public void metricsQueryInstant(
             QueryInstantRequest request, StreamObserver<QueryInstantResponse> client) {
         Parameters parameters = times(request.getQuery(), request.getStart(), request.getEnd());
-        stream(
-                client,
-                UnaryOperator.identity(),
-                (caller, partial) -> metrics.instant(parameters, caller, partial));
+        stream(metrics::instant, parameters, UnaryOperator.identity(), client);
     }
 
     private static Parameters window(String query, int startSeconds, int endSeconds) {
@@ -168,28 +145,26 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
         return value == 0 ? "" : unsigned(value) + "ms";
     }
 
-    /** A question of the API. */
-    @FunctionalInterface
-    private interface Question<M> {
-        Reply<M> ask(Caller caller, PartialAnswers<M> partial) throws Exception;
-    }
-
     private <M extends Message> void stream(
-            StreamObserver<M> observer, UnaryOperator<M> difference, Question<M> question) {
+            Question<M> question,
+            Parameters parameters,
+            UnaryOperator<M> difference,
+            StreamObserver<M> observer) {
         var client = (ServerCallStreamObserver<M>) observer;
         // Cancellation is asked for while the query runs; without a handler onNext would throw.
         client.setOnCancelHandler(() -> {});
         ServiceRequestContext ctx = ServiceRequestContext.current();
         // A stream lives as long as its query, which has a time limit of its own.
         ctx.clearRequestTimeout();
-        threads.execute(() -> answer(ctx, client, difference, question));
+        threads.execute(() -> answer(ctx, question, parameters, difference, client));
     }
 
     private <M extends Message> void answer(
             ServiceRequestContext ctx,
-            ServerCallStreamObserver<M> client,
+            Question<M> question,
+            Parameters parameters,
             UnaryOperator<M> difference,
-            Question<M> question) {
+            ServerCallStreamObserver<M> client) {
         try {
             Caller caller =
                     Caller.of(
@@ -197,7 +172,7 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
             MessageSplitter splitter =
                     new MessageSplitter(api.config().maxGrpcStreamingPacketSize());
             AnswerStream<M> stream = new AnswerStream<>(client, difference, splitter);
-            stream.complete(question.ask(caller, stream).message());
+            stream.complete(question.ask(parameters, caller, stream).message());
         } catch (Exception | Error e) {
             Failure failure = Failure.logged(ctx.path(), e);
             if (!client.isCancelled()) {

@@ -37,6 +37,9 @@ import java.util.function.Function;
 /** Names and values of tags: {@code /api/search/tag…} and {@code /api/v2/search/tag…}. */
 final class TagApi {
 
+    /** The parameter that names the tag whose values are asked for. */
+    static final String TAG = "tagName";
+
     private static final String INTRINSIC = "intrinsic";
     private static final String NONE = "none";
 
@@ -47,16 +50,6 @@ final class TagApi {
     }
 
     // ---- names ----
-
-    HttpResponse namesV1(ApiCall call) throws Exception {
-        return call.format()
-                .response(namesV1(call.parameters(), call.caller(), PartialAnswers.unwanted()));
-    }
-
-    HttpResponse namesV2(ApiCall call) throws Exception {
-        return call.format()
-                .response(namesV2(call.parameters(), call.caller(), PartialAnswers.unwanted()));
-    }
 
     /** Names, in one list. */
     Reply<SearchTagsResponse> namesV1(
@@ -152,23 +145,9 @@ final class TagApi {
 
     // ---- values ----
 
-    HttpResponse valuesV1(ApiCall call) throws Exception {
-        return call.format()
-                .response(
-                        valuesV1(
-                                call.ctx().pathParam("tagName"),
-                                call.parameters(),
-                                call.caller(),
-                                PartialAnswers.unwanted()));
-    }
-
     HttpResponse valuesV2(ApiCall call) throws Exception {
         Reply<SearchTagValuesV2Response> reply =
-                valuesV2(
-                        call.ctx().pathParam("tagName"),
-                        call.parameters(),
-                        call.caller(),
-                        PartialAnswers.unwanted());
+                valuesV2(call.parameters(), call.caller(), PartialAnswers.unwanted());
         return LlmFormat.isAskedFor(call.request().headers())
                 ? LlmFormat.response(LlmFormat.tagValues(reply.message()), reply.unreadable())
                 : call.format().response(reply);
@@ -176,10 +155,7 @@ final class TagApi {
 
     /** Values as text, of spans and resources together. */
     Reply<SearchTagValuesResponse> valuesV1(
-            String tag,
-            Parameters parameters,
-            Caller caller,
-            PartialAnswers<SearchTagValuesResponse> partial)
+            Parameters parameters, Caller caller, PartialAnswers<SearchTagValuesResponse> partial)
             throws ApiException, InterruptedException {
         Function<TagAnswer<TagValues>, SearchTagValuesResponse> message =
                 found ->
@@ -187,17 +163,15 @@ final class TagApi {
                                 .addAllTagValues(found.found().texts())
                                 .setMetrics(metrics(found.work()))
                                 .build();
-        return values(
-                parameters, caller, TagValues.unscopedField(tag), SpanFilter.ALL, message, partial);
+        FieldExpression.Field field = TagValues.unscopedField(parameters.text(TAG).orElse(""));
+        return values(parameters, caller, field, SpanFilter.ALL, message, partial);
     }
 
     /** Values with their types. */
     Reply<SearchTagValuesV2Response> valuesV2(
-            String tag,
-            Parameters parameters,
-            Caller caller,
-            PartialAnswers<SearchTagValuesV2Response> partial)
+            Parameters parameters, Caller caller, PartialAnswers<SearchTagValuesV2Response> partial)
             throws ApiException, InterruptedException {
+        String tag = parameters.text(TAG).orElse("");
         FieldExpression.Field field;
         try {
             field = TraceQl.parseAttribute(tag);
@@ -206,10 +180,10 @@ final class TagApi {
                     "invalid tag name " + Parameters.quoted(tag) + ": " + e.getMessage());
         }
         return values(
-                parameters, caller, field, filter(parameters, caller), TagApi::valuesV2, partial);
+                parameters, caller, field, filter(parameters, caller), TagApi::typed, partial);
     }
 
-    private static SearchTagValuesV2Response valuesV2(TagAnswer<TagValues> found) {
+    private static SearchTagValuesV2Response typed(TagAnswer<TagValues> found) {
         SearchTagValuesV2Response.Builder response = SearchTagValuesV2Response.newBuilder();
         for (TypedValue value : found.found().sorted()) {
             response.addTagValues(value.toProto());
