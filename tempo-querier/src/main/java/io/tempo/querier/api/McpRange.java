@@ -3,7 +3,6 @@ package io.tempo.querier.api;
 import io.tempo.core.model.PrometheusDuration;
 import io.tempo.querier.api.mcp.Tool;
 
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -57,22 +56,19 @@ record McpRange(Instant start, Instant end) {
     /** An argument in RFC 3339, or {@code now}, or such as {@code now-15m}. */
     static Optional<Instant> time(Map<String, String> arguments, String name, Instant now)
             throws ApiException {
-        String text = arguments.get(name);
-        if (text == null) {
-            return Optional.empty();
+        return Parameters.NONE
+                .with(name, arguments.get(name))
+                .value(
+                        name,
+                        "expected now-15m or a time in RFC 3339 such as 2026-01-31T10:00:00Z",
+                        text -> time(text, now),
+                        time -> time.getEpochSecond() >= 0);
+    }
+
+    private static Instant time(String text, Instant now) {
+        if (text.startsWith(AGO)) {
+            return now.minus(PrometheusDuration.parse(text.substring(AGO.length())));
         }
-        try {
-            Instant time =
-                    text.startsWith(AGO)
-                            ? now.minus(PrometheusDuration.parse(text.substring(AGO.length())))
-                            : text.equals("now") ? now : OffsetDateTime.parse(text).toInstant();
-            if (time.getEpochSecond() >= 0) {
-                return Optional.of(time);
-            }
-        } catch (DateTimeException | IllegalArgumentException malformed) {
-            // Reported below.
-        }
-        throw Parameters.invalid(
-                name, "expected now-15m or a time in RFC 3339 such as 2026-01-31T10:00:00Z", text);
+        return text.equals("now") ? now : OffsetDateTime.parse(text).toInstant();
     }
 }

@@ -6,7 +6,6 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
 import java.math.BigDecimal;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -60,7 +59,7 @@ record MetricsParameters(
             Instant now)
             throws ApiException {
         QueryFrontendConfig.Metrics metrics = config.metrics();
-        long askedStep = instant ? 0 : step(parameters);
+        Optional<Long> askedStep = instant ? Optional.empty() : step(parameters);
         long nowNanos = nanos(now);
         long end = time(parameters, "end").orElse(nowNanos);
         Optional<Long> given = time(parameters, "start");
@@ -84,11 +83,11 @@ record MetricsParameters(
             return new MetricsParameters(
                     query, axes.instant(start, end), true, false, 0, maxSeries);
         }
-        long step = askedStep == 0 ? TimeAxis.defaultStepNanos(start, end) : askedStep;
+        long step = askedStep.orElseGet(() -> TimeAxis.defaultStepNanos(start, end));
         TimeAxis axis = axes.range(start, end, step, metrics.maxIntervals());
         boolean exact = parameters.bool("exact", false);
         if (exact) {
-            axis = axes.exact(start, end, askedStep == 0 ? axis.stepNanos() : askedStep);
+            axis = axes.exact(start, end, askedStep.orElse(axis.stepNanos()));
         }
         int maxExemplars = atMost(exemplars(parameters), metrics.maxExemplars());
         return new MetricsParameters(query, axis, false, exact, maxExemplars, maxSeries);
@@ -132,22 +131,11 @@ record MetricsParameters(
     }
 
     private static Optional<Long> time(Parameters parameters, String name) throws ApiException {
-        Optional<String> text = parameters.text(name);
-        if (text.isEmpty()) {
-            return Optional.empty();
-        }
-        try {
-            long nanos = time(text.get());
-            if (nanos >= 0 && nanos <= MAX_TIME) {
-                return Optional.of(nanos);
-            }
-        } catch (ArithmeticException | NumberFormatException | DateTimeException e) {
-            // Said below.
-        }
-        throw Parameters.invalid(
+        return parameters.value(
                 name,
                 "expected unix seconds, unix nanoseconds or a time such as 2026-01-31T10:00:00Z",
-                text.get());
+                MetricsParameters::time,
+                nanos -> nanos >= 0 && nanos <= MAX_TIME);
     }
 
     private static long time(String text) {
@@ -171,27 +159,13 @@ record MetricsParameters(
         return Math.addExact(Math.multiplyExact(time.getEpochSecond(), SECOND), time.getNano());
     }
 
-    private static long step(Parameters parameters) throws ApiException {
-        Optional<String> text = parameters.text("step");
-        if (text.isEmpty()) {
-            return 0;
-        }
-        try {
-            long step =
-                    isDecimal(text.get())
-                            ? seconds(text.get())
-                            : GoDuration.parse(text.get()).toNanos();
-            if (step > 0 && step <= MAX_STEP) {
-                return step;
-            }
-        } catch (ArithmeticException | IllegalArgumentException notADuration) {
-            // Said below.
-        }
-        throw Parameters.invalid(
+    private static Optional<Long> step(Parameters parameters) throws ApiException {
+        return parameters.value(
                 "step",
                 "expected a positive number of seconds or a duration such as 15s or 1m30s, at most"
                         + " ten years",
-                text.get());
+                text -> isDecimal(text) ? seconds(text) : GoDuration.parse(text).toNanos(),
+                step -> step > 0 && step <= MAX_STEP);
     }
 
     /** What cannot be read means as many as there may be, as clients of the reference expect. */

@@ -5,9 +5,12 @@ import com.linecorp.armeria.common.QueryParams;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.PrometheusDuration;
 
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The parameters of a request's URL, typed. A parameter that is there but empty is not there; of
@@ -34,63 +37,55 @@ record Parameters(QueryParams params) {
         return value == null || value.isEmpty() ? Optional.empty() : Optional.of(value);
     }
 
-    /** A number from 0 to {@code max}. */
-    long number(String name, long max, long absent) throws ApiException {
+    /**
+     * A value that has a syntax and a range.
+     *
+     * @param expected describes both, for the error
+     * @param parser throws if a text is malformed
+     */
+    <T> Optional<T> value(
+            String name, String expected, Function<String, T> parser, Predicate<T> isValid)
+            throws ApiException {
         Optional<String> text = text(name);
-        if (text.isEmpty()) {
-            return absent;
-        }
         try {
-            long value = Long.parseLong(text.get());
-            if (value >= 0 && value <= max) {
+            Optional<T> value = text.map(parser);
+            if (value.isEmpty() || isValid.test(value.get())) {
                 return value;
             }
-        } catch (NumberFormatException notANumber) {
-            // Said below.
+        } catch (IllegalArgumentException | ArithmeticException | DateTimeException malformed) {
+            // Reported below.
         }
-        throw invalid(name, "expected a whole number from 0 to " + max, text.get());
+        throw invalid(name, expected, text.orElseThrow());
     }
 
-    /** A number from {@code min} to {@code max}. */
-    int integer(String name, int min, int max, int absent) throws ApiException {
-        Optional<String> text = text(name);
-        if (text.isEmpty()) {
-            return absent;
-        }
+    /** A number from 0 to {@code max}. */
+    long number(String name, long max, long absent) throws ApiException {
+        String expected = "expected a whole number from 0 to " + max;
+        return value(name, expected, Long::valueOf, n -> n >= 0 && n <= max).orElse(absent);
+    }
+
+    /** A number that is at least {@code min}. */
+    int integer(String name, int min, int absent) throws ApiException {
+        int value;
         try {
-            int value = Integer.parseInt(text.get());
-            if (value >= min && value <= max) {
-                return value;
-            }
-            throw ApiException.badRequest(
-                    "invalid value for "
-                            + name
-                            + ": must be "
-                            + (max == Integer.MAX_VALUE ? ">= " + min : min + " to " + max));
+            value = text(name).map(Integer::valueOf).orElse(absent);
         } catch (NumberFormatException e) {
-            throw ApiException.badRequest(
-                    "invalid value for "
-                            + name
-                            + ": expected a whole number, got "
-                            + quoted(text.get()));
+            throw invalid("value for " + name, "expected a whole number", params.get(name));
         }
+        if (value < min) {
+            throw ApiException.badRequest("invalid value for " + name + ": must be >= " + min);
+        }
+        return value;
     }
 
     /** A boolean in one of Go's spellings. */
     boolean bool(String name, boolean absent) throws ApiException {
-        Optional<String> text = text(name);
-        if (text.isEmpty()) {
-            return absent;
-        }
-        return switch (text.get()) {
+        return switch (params.get(name, "")) {
+            case "" -> absent;
             case "1", "t", "T", "TRUE", "true", "True" -> true;
             case "0", "f", "F", "FALSE", "false", "False" -> false;
             default ->
-                    throw ApiException.badRequest(
-                            "invalid value for "
-                                    + name
-                                    + ": expected true or false, got "
-                                    + quoted(text.get()));
+                    throw invalid("value for " + name, "expected true or false", params.get(name));
         };
     }
 
@@ -101,12 +96,8 @@ record Parameters(QueryParams params) {
 
     /** A duration in Go's syntax, such as {@code 1.5s}. */
     Optional<Duration> duration(String name) throws ApiException {
-        Optional<String> text = text(name);
-        if (text.isEmpty()) {
-            return Optional.empty();
-        }
         try {
-            return Optional.of(GoDuration.parse(text.get()));
+            return text(name).map(GoDuration::parse);
         } catch (IllegalArgumentException e) {
             throw ApiException.badRequest("invalid " + name + ": " + printable(e.getMessage()));
         }
@@ -114,19 +105,11 @@ record Parameters(QueryParams params) {
 
     /** {@code since}: a positive duration in the syntax of Prometheus, at most {@code max}. */
     Optional<Duration> since(Duration max) throws ApiException {
-        Optional<String> text = text("since");
-        if (text.isEmpty()) {
-            return Optional.empty();
-        }
-        try {
-            Duration since = PrometheusDuration.parse(text.get());
-            if (since.isPositive() && since.compareTo(max) <= 0) {
-                return Optional.of(since);
-            }
-        } catch (IllegalArgumentException notADuration) {
-            // Reported below.
-        }
-        throw invalid("since", "expected a duration such as 15m, 2h or 1d", text.get());
+        return value(
+                "since",
+                "expected a duration such as 15m, 2h or 1d",
+                PrometheusDuration::parse,
+                since -> since.isPositive() && since.compareTo(max) <= 0);
     }
 
     static ApiException invalid(String name, String expected, String got) {

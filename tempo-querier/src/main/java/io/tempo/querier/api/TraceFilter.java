@@ -31,9 +31,8 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
             return Optional.empty();
         }
         boolean hierarchy = parameters.bool("keep_hierarchy", false);
-        int descendants = parameters.integer("match_depth", -1, Integer.MAX_VALUE, 0);
-        int ancestors =
-                hierarchy ? parameters.integer("ancestor_depth", -1, Integer.MAX_VALUE, -1) : 0;
+        int descendants = parameters.integer("match_depth", -1, 0);
+        int ancestors = hierarchy ? parameters.integer("ancestor_depth", -1, -1) : 0;
         return Optional.of(new TraceFilter(filter, ancestors, descendants));
     }
 
