@@ -18,16 +18,19 @@ import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryContext.Operation;
 import io.tempo.querier.incident.IncidentReport;
 import io.tempo.querier.incident.Incidents;
+import io.tempo.querier.map.MapBuilder;
+import io.tempo.querier.map.ServiceMap;
 
 import java.time.Instant;
 import java.util.Optional;
 
 /**
- * {@code /api/requests}, {@code /api/incidents}, {@code /api/errors}, {@code /api/changes} and
- * {@code /api/sampling}.
+ * {@code /api/requests}, {@code /api/incidents}, {@code /api/errors}, {@code /api/changes}, {@code
+ * /api/sampling} and {@code /api/map}.
  */
 final class DiagnosisApi {
 
+    private static final long SECOND = 1_000_000_000L;
     private static final int DEFAULT_STEPS = 60;
     private static final int MAX_STEPS = 1000;
     private static final int MAX_INCIDENT_STEPS = 120;
@@ -41,14 +44,14 @@ final class DiagnosisApi {
     SamplingReport sampling(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
-        return answer(api, caller, selection, source -> SamplingReport.of(source, selection));
+        return answer(caller, selection, source -> SamplingReport.of(source, selection));
     }
 
     RequestReport requests(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
         long step = stepSeconds(parameters, selection);
-        return answer(api, caller, selection, source -> Requests.count(source, selection, step));
+        return answer(caller, selection, source -> Requests.count(source, selection, step));
     }
 
     IncidentReport incidents(Parameters parameters, Caller caller)
@@ -61,18 +64,14 @@ final class DiagnosisApi {
                         Math.ceilDiv(selection.seconds(), MAX_INCIDENT_STEPS));
         boolean withChanges = parameters.bool("changes", false);
         return answer(
-                api,
-                caller,
-                selection,
-                source -> Incidents.find(source, selection, step, withChanges));
+                caller, selection, source -> Incidents.find(source, selection, step, withChanges));
     }
 
     ErrorReport errors(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
         long step = stepSeconds(parameters, selection);
-        return answer(
-                api, caller, selection, source -> ErrorGroups.report(source, selection, step));
+        return answer(caller, selection, source -> ErrorGroups.report(source, selection, step));
     }
 
     ErrorImpact impact(Parameters parameters, Caller caller)
@@ -81,7 +80,6 @@ final class DiagnosisApi {
         Selection selection = selection(parameters, caller);
         long step = stepSeconds(parameters, selection);
         return answer(
-                        api,
                         caller,
                         selection,
                         source -> ErrorGroups.impact(source, selection, step, group))
@@ -102,21 +100,49 @@ final class DiagnosisApi {
         boolean withAttributes = parameters.bool("attributes", true);
         boolean withValues = parameters.bool("values", false);
         return answer(
-                api,
                 caller,
                 current,
                 source ->
                         new Changes(source, current, baseline).report(withAttributes, withValues));
     }
 
+    ServiceMap map(Parameters parameters, Caller caller) throws ApiException, InterruptedException {
+        boolean calls = parameters.bool("calls", true);
+        boolean links = parameters.bool("links", true);
+        Selection traces = mapSelection(parameters, caller);
+        return answer(
+                caller,
+                traces,
+                source -> {
+                    MapBuilder map = new MapBuilder(source, traces);
+                    if (calls) {
+                        map.addCalls(source.now());
+                    }
+                    if (links) {
+                        map.addLinks();
+                    }
+                    return map.build();
+                });
+    }
+
+    /** Read and limited as a metrics query, but in whole seconds, as on the other pages. */
+    private Selection mapSelection(Parameters parameters, Caller caller) throws ApiException {
+        MetricsParameters parsed =
+                api.metrics(parameters.with("q", parameters.text("q").orElse("{ }")), true, caller);
+        return Selection.of(
+                parsed.query(),
+                parsed.axis().startNanos() / SECOND,
+                parsed.axis().endNanos() / SECOND);
+    }
+
     /** Makes an answer from some traces. */
     @FunctionalInterface
-    interface Page<T> {
+    private interface Page<T> {
         T answer(TraceSource source) throws InterruptedException;
     }
 
     /** Makes an answer within the time limit of a search. */
-    static <T> T answer(ApiContext api, Caller caller, Selection selection, Page<T> page)
+    private <T> T answer(Caller caller, Selection selection, Page<T> page)
             throws InterruptedException {
         QueryContext context = api.query(caller, Operation.SEARCH, selection.query());
         Instant now = api.clock().instant();

@@ -4,16 +4,18 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.map.ServiceMap;
 
 import java.time.Clock;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
 /** The {@link DiagnosisApi} as tools of a language model. */
 final class McpDiagnosis {
 
-    static final Tool.Argument QUERY =
+    private static final Tool.Argument QUERY =
             Tool.Argument.optional(
                     "query", "only the traces that this TraceQL query finds; all if left out");
 
@@ -83,12 +85,20 @@ final class McpDiagnosis {
                                         false,
                                         List.of("true", "false")),
                                 McpForm.SHORT.argument()),
-                        this::changes));
+                        this::changes),
+                new Tool<>(
+                        "get-service-map",
+                        "Says which services call which services, databases and external servers,"
+                                + " with the number of calls, the failed ones and their duration."
+                                + " Failing connections come first; unanswered calls mean that a"
+                                + " service is down or unreachable.",
+                        McpRange.arguments(QUERY, McpForm.SHORT.argument()),
+                        this::map));
     }
 
     private Tool.Content incidents(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        Parameters parameters = selection(arguments, clock);
+        Parameters parameters = selection(arguments);
         return McpForm.SHORT
                 .unlessIn(arguments)
                 .content(
@@ -99,7 +109,7 @@ final class McpDiagnosis {
 
     private Tool.Content errors(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        Parameters selection = selection(arguments, clock);
+        Parameters selection = selection(arguments);
         long seconds =
                 selection.params().getLong("end", 0) - selection.params().getLong("start", 0);
         Parameters parameters =
@@ -125,7 +135,7 @@ final class McpDiagnosis {
     private Tool.Content changes(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
         Parameters parameters =
-                selection(arguments, clock).with("baselineQ", arguments.get("baseline_query"));
+                selection(arguments).with("baselineQ", arguments.get("baseline_query"));
         if (arguments.containsKey("baseline_start")) {
             Instant start = Instant.ofEpochSecond(parameters.params().getLong("start", 0));
             Instant from =
@@ -148,8 +158,22 @@ final class McpDiagnosis {
                 .content("changes", answer, "Narrow the query to one root operation.");
     }
 
+    private Tool.Content map(Map<String, String> arguments, Caller caller)
+            throws ApiException, InterruptedException {
+        ServiceMap map = api.map(selection(arguments), caller);
+        // A list that is too long keeps its first entries.
+        List<ServiceMap.Node> failingFirst =
+                map.nodes().stream()
+                        .sorted(Comparator.comparingLong(node -> -node.failed()))
+                        .toList();
+        ObjectNode answer = JsonTrees.of(new ServiceMap(failingFirst, map.edges(), map.warnings()));
+        return McpForm.SHORT
+                .unlessIn(arguments)
+                .content("map", answer, "Narrow the query to the traces of one service.");
+    }
+
     /** The {@link #QUERY} and the time range of a tool as parameters of the HTTP API. */
-    static Parameters selection(Map<String, String> arguments, Clock clock) throws ApiException {
+    private Parameters selection(Map<String, String> arguments) throws ApiException {
         return McpRange.of(arguments, clock.instant())
                 .inSeconds()
                 .with("q", arguments.get("query"));

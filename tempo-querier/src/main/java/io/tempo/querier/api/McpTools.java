@@ -33,14 +33,12 @@ final class McpTools {
             MetricsApi metrics,
             TextApi text,
             TraceApi traces,
-            DiagnosisApi diagnosis,
-            MapApi map) {
+            DiagnosisApi diagnosis) {
         List<Tool<Caller>> tools = new ArrayList<>();
         tools.add(new McpSearch(search, text, clock).tool());
         tools.addAll(new McpMetrics(metrics, text, clock).tools());
         tools.add(new McpTrace(traces).tool());
         tools.addAll(new McpDiagnosis(diagnosis, new McpStackTraces(traces), clock).tools());
-        tools.add(map.tool());
         tools.add(diffTool());
         tools.add(attributeNamesTool());
         tools.add(attributeValuesTool());

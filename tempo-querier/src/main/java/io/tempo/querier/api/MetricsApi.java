@@ -63,9 +63,8 @@ final class MetricsApi {
     private Reply<? extends Message> whole(
             MetricsParameters question, Caller caller, Explanation explanation)
             throws InterruptedException {
-        return question.instant()
-                ? instant(question, caller, PartialAnswers.unwanted(), explanation)
-                : range(question, caller, PartialAnswers.unwanted(), explanation);
+        MetricsAnswer answer = ask(question, caller, PartialAnswers.unwanted(), explanation);
+        return question.instant() ? instantReply(answer) : rangeReply(answer, question);
     }
 
     /**
@@ -75,17 +74,14 @@ final class MetricsApi {
     Reply<QueryRangeResponse> range(
             Parameters parameters, Caller caller, PartialAnswers<QueryRangeResponse> partial)
             throws ApiException, InterruptedException {
-        return range(api.metrics(parameters, false, caller), caller, partial, Explanation.NONE);
+        MetricsParameters question = api.metrics(parameters, false, caller);
+        Growth growth = new Growth(question.axis().intervals());
+        return rangeReply(
+                ask(question, caller, partial.from(growth::message), Explanation.NONE), question);
     }
 
-    private Reply<QueryRangeResponse> range(
-            MetricsParameters question,
-            Caller caller,
-            PartialAnswers<QueryRangeResponse> partial,
-            Explanation explanation)
-            throws InterruptedException {
-        Growth growth = new Growth(question.axis().intervals());
-        MetricsAnswer answer = ask(question, caller, partial.from(growth::message), explanation);
+    private static Reply<QueryRangeResponse> rangeReply(
+            MetricsAnswer answer, MetricsParameters question) {
         return new Reply<>(
                 message(answer, 0, answer.axis().intervals(), question.exact()),
                 answer.work().unreadable());
@@ -95,17 +91,12 @@ final class MetricsApi {
     Reply<QueryInstantResponse> instant(
             Parameters parameters, Caller caller, PartialAnswers<QueryInstantResponse> partial)
             throws ApiException, InterruptedException {
-        return instant(api.metrics(parameters, true, caller), caller, partial, Explanation.NONE);
+        MetricsParameters question = api.metrics(parameters, true, caller);
+        return instantReply(
+                ask(question, caller, partial.from(MetricsApi::withoutSeries), Explanation.NONE));
     }
 
-    private Reply<QueryInstantResponse> instant(
-            MetricsParameters question,
-            Caller caller,
-            PartialAnswers<QueryInstantResponse> partial,
-            Explanation explanation)
-            throws InterruptedException {
-        MetricsAnswer answer =
-                ask(question, caller, partial.from(MetricsApi::withoutSeries), explanation);
+    private static Reply<QueryInstantResponse> instantReply(MetricsAnswer answer) {
         QueryInstantResponse.Builder response = withoutSeries(answer).toBuilder();
         for (Series series : answer.series()) {
             response.addSeries(series.toInstantSeries());
@@ -186,7 +177,7 @@ final class MetricsApi {
         return response.build();
     }
 
-    static Optional<String> warning(MetricsAnswer answer) {
+    private static Optional<String> warning(MetricsAnswer answer) {
         List<String> all = new ArrayList<>(answer.warnings());
         if (answer.truncated()) {
             all.addFirst(truncated(answer));

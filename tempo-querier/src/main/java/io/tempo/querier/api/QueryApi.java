@@ -65,7 +65,6 @@ public final class QueryApi implements AutoCloseable {
     private final TraceDiffApi differences;
     private final CauseApi causes;
     private final DiagnosisApi diagnosis;
-    private final MapApi map;
     private final Optional<McpApi> mcp;
     private final StreamingApi streaming;
 
@@ -90,13 +89,11 @@ public final class QueryApi implements AutoCloseable {
         this.differences = new TraceDiffApi(traces);
         this.causes = new CauseApi(traces, frontend.answerBudget(), frontend.maxWholeTraceBytes());
         this.diagnosis = new DiagnosisApi(api);
-        this.map = new MapApi(api);
         McpTools tools = new McpTools(differences, tags, clock);
         this.mcp =
                 config.mcpServer().enabled()
                         ? Optional.of(
-                                new McpApi(
-                                        tools.all(search, metrics, text, traces, diagnosis, map)))
+                                new McpApi(tools.all(search, metrics, text, traces, diagnosis)))
                         : Optional.empty();
         this.streaming = new StreamingApi(threads, api, search, tags, metrics);
     }
@@ -129,7 +126,7 @@ public final class QueryApi implements AutoCloseable {
         add(server, api + "/sampling", page(diagnosis::sampling));
         add(server, api + "/requests", page(diagnosis::requests));
         add(server, api + "/incidents", page(diagnosis::incidents));
-        add(server, api + "/map", page(map::map));
+        add(server, api + "/map", page(diagnosis::map));
         add(server, api + "/query/explain", explain::explain);
         add(server, api + "/query/interpret", text::interpret);
         add(server, api + "/query/suggest", text::suggest);
