@@ -13,7 +13,6 @@ import io.tempo.querier.job.TraceColumns;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** The tool that gives a language model one trace. */
 final class McpTrace {
@@ -46,8 +45,7 @@ final class McpTrace {
 
     private Tool.Content trace(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException, OtlpException {
-        Optional<TraceFilter> filter =
-                TraceFilter.parse(Parameters.NONE.with("q", arguments.get("query")));
+        TraceFilter filter = TraceFilter.parse(Parameters.NONE.with("q", arguments.get("query")));
         String id = arguments.get("trace_id");
         TraceByIDResponse response = traces.v2(id, Parameters.NONE, caller);
         if (response.getTrace().getResourceSpansCount() == 0) {
@@ -60,7 +58,9 @@ final class McpTrace {
         }
         // Of the whole trace, whatever the filter leaves.
         TraceDetails details = TraceColumns.detailsOf(response.getTrace().toByteArray());
-        ObjectNode spans = LlmFormat.trace(filter.map(f -> filtered(response, f)).orElse(response));
+        ObjectNode spans =
+                LlmFormat.trace(
+                        filter.equals(TraceFilter.ALL) ? response : filtered(response, filter));
         if (spans.isEmpty()) {
             spans.put("message", "no span of the trace matches the query");
         }

@@ -11,7 +11,6 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TruncationMarks;
 import io.tempo.core.tempopb.PartialStatus;
-import io.tempo.core.tempopb.TraceByIDMetrics;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.QueryContext;
@@ -102,14 +101,13 @@ final class TraceApi {
             return LlmFormat.response(LlmFormat.trace(whole), missing(whole));
         }
         TraceQuery query = query(id, parameters, call.tenants());
-        Optional<TraceFilter> filter = TraceFilter.parse(parameters);
-        if (filter.filter(TraceFilter::keepsRelatives).isPresent()) {
+        TraceFilter wanted = TraceFilter.parse(parameters);
+        if (wanted.keepsRelatives()) {
             TraceByIDResponse whole = v2(id, parameters, caller);
             return call.format().response(whole, missing(whole));
         }
-        SpanFilter wanted = filter.map(TraceFilter::filter).orElse(SpanFilter.ALL);
-        TraceAnswer answer = find(caller, query, wanted);
-        return respond(call, query, wanted, answer, TraceBody.Version.V2);
+        TraceAnswer answer = find(caller, query, wanted.filter());
+        return respond(call, query, wanted.filter(), answer, TraceBody.Version.V2);
     }
 
     private HttpResponse respond(
@@ -125,7 +123,7 @@ final class TraceApi {
             TraceBody body =
                     new TraceBody(format, version, piece -> bytes.writeBytes(piece.array()));
             body.add(answer.trace());
-            body.finish(withoutTrace(messages(query, answer)).build());
+            body.finish(messages(query, answer));
             return format.response(HttpData.wrap(bytes.toByteArray()), missing);
         }
         Caller caller = call.caller();
@@ -138,7 +136,10 @@ final class TraceApi {
                     }
                     return find(caller, rest, filter);
                 };
-        return new TraceStream(query, answer, pages).response(format, version, missing);
+        TraceStream stream = new TraceStream(query, answer, pages);
+        return PieceWriter.response(
+                ResponseFormat.headers(format.type(), missing),
+                pieces -> stream.write(new TraceBody(format, version, pieces::send), version));
     }
 
     /**
@@ -150,10 +151,8 @@ final class TraceApi {
         TraceQuery query = query(id, parameters, caller.tenants());
         long wholeBytes = api.frontend().maxWholeTraceBytes();
         boolean isMemoryBound = query.maxBytes() == 0 || query.maxBytes() > wholeBytes;
-        Optional<TraceFilter> filter = TraceFilter.parse(parameters);
-        Optional<TraceFilter> relatives = filter.filter(TraceFilter::keepsRelatives);
-        SpanFilter wanted =
-                filter.isPresent() && relatives.isEmpty() ? filter.get().filter() : SpanFilter.ALL;
+        TraceFilter filter = TraceFilter.parse(parameters);
+        SpanFilter wanted = filter.keepsRelatives() ? SpanFilter.ALL : filter.filter();
         TraceAnswer answer =
                 find(caller, isMemoryBound ? query.withMaxBytes(wholeBytes) : query, wanted);
         List<String> messages = messages(query, answer);
@@ -168,13 +167,12 @@ final class TraceApi {
                             + " returns all spans as JSON or protobuf");
         }
         TracesData trace = answer.trace();
-        if (relatives.isPresent() && trace.getResourceSpansCount() > 0) {
-            Optional<TracesData> kept = relatives.get().apply(trace);
+        if (filter.keepsRelatives() && trace.getResourceSpansCount() > 0) {
+            Optional<TracesData> kept = filter.apply(trace);
             kept.ifPresent(some -> messages.add(answer.tooLarge() ? 1 : 0, FILTERED));
             trace = kept.orElse(trace);
         }
-        return TraceBody.withMarks(
-                        withoutTrace(messages), new TruncationMarks().find(answer.trace()))
+        return TraceBody.withoutTrace(messages, new TruncationMarks().find(answer.trace()))
                 .setTrace(TraceBody.trace(trace))
                 .build();
     }
@@ -200,16 +198,6 @@ final class TraceApi {
             messages.add(UNREADABLE + unreadable);
         }
         return messages;
-    }
-
-    /** The fields of the second version's answer that follow the trace. */
-    static TraceByIDResponse.Builder withoutTrace(List<String> messages) {
-        TraceByIDResponse.Builder response =
-                TraceByIDResponse.newBuilder().setMetrics(TraceByIDMetrics.getDefaultInstance());
-        if (!messages.isEmpty()) {
-            response.setStatus(PartialStatus.PARTIAL).setMessage(String.join("; ", messages));
-        }
-        return response;
     }
 
     /**

@@ -9,12 +9,15 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.otlp.TruncationMarks;
 import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.Trace;
+import io.tempo.core.tempopb.TraceByIDMetrics;
 import io.tempo.core.tempopb.TraceByIDResponse;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.util.StringJoiner;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -72,10 +75,10 @@ final class TraceBody {
     /**
      * Ends the body.
      *
-     * @param unmarked the fields that follow the trace, at least one; ignored in version 1
+     * @param missing messages about missing data; ignored in version 1
      */
-    void finish(TraceByIDResponse unmarked) {
-        TraceByIDResponse rest = withMarks(unmarked.toBuilder(), marks).build();
+    void finish(Collection<String> missing) {
+        TraceByIDResponse rest = withoutTrace(missing, marks).build();
         if (format == ResponseFormat.JSON) {
             json.append(hasResources ? "]}" : "}");
             if (version == Version.V2) {
@@ -88,21 +91,21 @@ final class TraceBody {
     }
 
     /**
-     * Adds a note on ingest truncation to the message. Truncated attributes alone do not make a
-     * trace partial: it has all its spans.
+     * The fields of the second version's answer that follow the trace, with a note on ingest
+     * truncation. Truncated attributes alone do not make a trace partial: it has all its spans.
      */
-    static TraceByIDResponse.Builder withMarks(
-            TraceByIDResponse.Builder response, TruncationMarks marks) {
-        StringJoiner message = new StringJoiner("; ");
-        if (!response.getMessage().isEmpty()) {
-            message.add(response.getMessage());
-        }
+    static TraceByIDResponse.Builder withoutTrace(
+            Collection<String> missing, TruncationMarks marks) {
+        List<String> messages = new ArrayList<>(missing);
         if (marks.hasMarkerSpan()) {
-            response.setStatus(PartialStatus.PARTIAL);
-            message.add(TruncationMarks.SPANS_DISCARDED);
+            messages.add(TruncationMarks.SPANS_DISCARDED);
         }
-        marks.truncatedAttributes().ifPresent(message::add);
-        return response.setMessage(message.toString());
+        PartialStatus status = messages.isEmpty() ? PartialStatus.COMPLETE : PartialStatus.PARTIAL;
+        marks.truncatedAttributes().ifPresent(messages::add);
+        return TraceByIDResponse.newBuilder()
+                .setMetrics(TraceByIDMetrics.getDefaultInstance())
+                .setStatus(status)
+                .setMessage(String.join("; ", messages));
     }
 
     private void sendJson(int leastLength) {

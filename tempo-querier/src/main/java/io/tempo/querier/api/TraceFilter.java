@@ -21,19 +21,21 @@ import java.util.stream.IntStream;
  */
 record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
 
+    static final TraceFilter ALL = new TraceFilter(SpanFilter.ALL, 0, 0);
+
     /**
      * Reads {@code q}, {@code keep_hierarchy}, {@code match_depth} and {@code ancestor_depth};
-     * nothing if there is no {@code q}.
+     * {@link #ALL} if there is no {@code q}.
      */
-    static Optional<TraceFilter> parse(Parameters parameters) throws ApiException {
+    static TraceFilter parse(Parameters parameters) throws ApiException {
         SpanFilter filter = spans(parameters);
         if (filter == SpanFilter.ALL) {
-            return Optional.empty();
+            return ALL;
         }
         boolean hierarchy = parameters.bool("keep_hierarchy", false);
         int descendants = parameters.integer("match_depth", -1, 0);
         int ancestors = hierarchy ? parameters.integer("ancestor_depth", -1, -1) : 0;
-        return Optional.of(new TraceFilter(filter, ancestors, descendants));
+        return new TraceFilter(filter, ancestors, descendants);
     }
 
     /** Which spans {@code q} names; all if it is not given. */
@@ -73,9 +75,6 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
     }
 
     private void addAncestors(BitSet keep, int[] parents, BitSet matches) {
-        if (ancestorDepth == 0) {
-            return;
-        }
         for (int match = matches.nextSetBit(0); match >= 0; match = matches.nextSetBit(match + 1)) {
             int left = ancestorDepth < 0 ? parents.length : ancestorDepth;
             for (int s = parents[match]; s >= 0 && left > 0; s = parents[s], left--) {

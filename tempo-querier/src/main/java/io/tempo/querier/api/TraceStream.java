@@ -1,7 +1,5 @@
 package io.tempo.querier.api;
 
-import com.linecorp.armeria.common.HttpResponse;
-
 import io.tempo.querier.frontend.TraceAnswer;
 import io.tempo.querier.frontend.TraceQuery;
 
@@ -9,7 +7,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 
@@ -41,18 +38,8 @@ final class TraceStream {
         this.pages = pages;
     }
 
-    /**
-     * The response.
-     *
-     * @param missing for {@link ResponseFormat#PARTIAL_HEADER}
-     */
-    HttpResponse response(ResponseFormat format, TraceBody.Version version, List<String> missing) {
-        return PieceWriter.response(
-                ResponseFormat.headers(format.type(), missing),
-                pieces -> write(new TraceBody(format, version, pieces::send), version));
-    }
-
-    private void write(TraceBody body, TraceBody.Version version) {
+    /** Writes all pages; blocks while the client is behind. */
+    void write(TraceBody body, TraceBody.Version version) {
         body.add(page.trace());
         messages.addAll(TraceApi.messages(query, page));
         while (page != null && page.rest().isPresent()) {
@@ -69,7 +56,7 @@ final class TraceStream {
                 body.add(page.trace());
             }
         }
-        body.finish(TraceApi.withoutTrace(List.copyOf(messages)).build());
+        body.finish(messages);
     }
 
     private void read(TraceQuery rest) {
