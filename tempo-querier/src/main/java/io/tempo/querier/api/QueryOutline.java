@@ -210,12 +210,7 @@ record QueryOutline(String text, List<String> stages, List<String> conditions) {
                 collect(operation.right(), conditions);
             }
             case FieldExpression.Literal literal -> {}
-            case FieldExpression.BinaryOperation operation -> conditions.add(operation.text());
-            case FieldExpression.UnaryOperation operation -> conditions.add(operation.text());
-            case FieldExpression.Exists exists -> conditions.add(exists.text());
-            case FieldExpression.NotExists exists -> conditions.add(exists.text());
-            case FieldExpression.Words words -> conditions.add(words.text());
-            case FieldExpression.Field field -> conditions.add(field.text());
+            default -> conditions.add(expression.text());
         }
     }
 }

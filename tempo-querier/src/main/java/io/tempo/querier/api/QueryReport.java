@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.json.Json;
-import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.querier.frontend.Explanation;
@@ -18,12 +17,13 @@ import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * What was looked at for one query, what was left out, and why. Its size is bounded: jobs are
@@ -41,30 +41,25 @@ final class QueryReport implements Explanation {
     private final long endNanos;
     private final Map<String, Place> places = new LinkedHashMap<>();
     private Place others = new Place("all others", "");
-    private final List<LeftOut> leftOut = new ArrayList<>();
-    private int leftOutCount;
-    private int liveParts;
-    private int localBlocks;
-
-    /** Of the span log, which live-stores are asked for. */
-    private int partitions;
-
-    private int storedBlocks;
-    private long storedBytes;
-
-    /** Stored blocks that are not asked because recent data has their spans. */
-    private int coveredBlocks;
-
-    /**
-     * Unreadable metas, an outdated list of blocks, and recent data that nobody can be asked for.
-     */
-    private List<String> damaged = List.of();
-
+    private ObjectNode sources;
     private Optional<IndexUse> indexUse = Optional.empty();
     private QueryWork work;
     private long queuedNanos;
     private long peakMemoryBytes;
     private long elapsedNanos;
+
+    /** A part or block, with the times of its spans in unix nanoseconds. */
+    private record Extent(UUID id, String kind, long start, long end) {
+
+        static Extent of(RecentPart part) {
+            String kind = part instanceof LivePart ? "live data" : "local block";
+            return new Extent(part.blockId(), kind, part.startNanos(), part.endNanos());
+        }
+
+        static Extent of(BlockMeta meta) {
+            return new Extent(meta.blockId(), "stored block", meta.startNanos(), meta.endNanos());
+        }
+    }
 
     /** Data that the window leaves out. */
     private record LeftOut(String place, String kind, String reason) {}
@@ -116,70 +111,65 @@ final class QueryReport implements Explanation {
     QueryReport(long startNanos, long endNanos) {
         this.startNanos = startNanos;
         this.endNanos = endNanos;
+        this.sources = describe(List.of());
     }
 
     @Override
-    public synchronized void opened(List<Sources> sources) {
-        forgetAll();
-        List<String> messages = new ArrayList<>();
-        for (Sources s : sources) {
-            messages.addAll(s.missing());
-            partitions += s.partitions().size();
-            for (RecentPart part : s.recent()) {
-                String kind =
-                        switch (part) {
-                            case LivePart live -> {
-                                liveParts++;
-                                yield "live data";
-                            }
-                            case BlockPart block -> {
-                                localBlocks++;
-                                yield "local block";
-                            }
-                        };
-                check(part.blockId().toString(), kind, part.startNanos(), part.endNanos());
-            }
-            coveredBlocks += s.listed().live().size() - s.blocks().size();
-            for (BlockMeta meta : s.blocks()) {
-                storedBlocks++;
-                storedBytes += meta.size();
-                check(
-                        meta.blockId().toString(),
-                        "stored block",
-                        meta.startNanos(),
-                        meta.endNanos());
-            }
-        }
-        damaged = messages.stream().distinct().sorted().limit(MAX_PLACES).toList();
-    }
-
-    private void forgetAll() {
-        liveParts = 0;
-        localBlocks = 0;
-        partitions = 0;
-        storedBlocks = 0;
-        storedBytes = 0;
-        coveredBlocks = 0;
-        leftOutCount = 0;
-        leftOut.clear();
+    public synchronized void opened(List<Sources> opened) {
+        sources = describe(opened);
         places.clear();
         others = new Place(others.name, others.kind);
     }
 
-    private void check(String place, String kind, long start, long end) {
-        if (start <= endNanos && end >= startNanos) {
-            return;
+    private ObjectNode describe(List<Sources> all) {
+        List<RecentPart> recent = all.stream().flatMap(s -> s.recent().stream()).toList();
+        List<BlockMeta> blocks = all.stream().flatMap(s -> s.blocks().stream()).toList();
+        long liveParts = recent.stream().filter(LivePart.class::isInstance).count();
+        int partitions = all.stream().mapToInt(s -> s.partitions().size()).sum();
+        int listed = all.stream().mapToInt(s -> s.listed().live().size()).sum();
+        List<Extent> outside =
+                all.stream()
+                        .flatMap(QueryReport::extents)
+                        .filter(data -> data.start > endNanos || data.end < startNanos)
+                        .toList();
+        List<LeftOut> leftOut = outside.stream().limit(MAX_PLACES).map(this::leftOut).toList();
+
+        ObjectNode node = Json.MAPPER.createObjectNode();
+        node.put("liveParts", liveParts);
+        node.put("localBlocks", recent.size() - liveParts);
+        if (partitions > 0) {
+            node.put("partitions", partitions);
         }
-        leftOutCount++;
-        if (leftOut.size() < MAX_PLACES) {
-            leftOut.add(
-                    new LeftOut(
-                            place,
-                            kind,
-                            end < startNanos
-                                    ? "ends " + time(end) + ", before the window starts"
-                                    : "starts " + time(start) + ", after the window ends"));
-        }
+        node.put("storedBlocks", blocks.size());
+        node.put("storedBytes", blocks.stream().mapToLong(BlockMeta::size).sum());
+        node.put("storedBlocksThatRecentDataCovers", listed - blocks.size());
+        node.put("outsideWindow", outside.size());
+        node.set("leftOut", Json.MAPPER.valueToTree(leftOut));
+        node.put("leftOutNotShown", outside.size() - leftOut.size());
+        // Unreadable metas, an outdated list of blocks, and recent data that nobody can be asked
+        // for.
+        all.stream()
+                .flatMap(s -> s.missing().stream())
+                .distinct()
+                .sorted()
+                .limit(MAX_PLACES)
+                .forEach(message -> node.withArrayProperty("damaged").add(message));
+        return node;
+    }
+
+    private static Stream<Extent> extents(Sources sources) {
+        return Stream.concat(
+                sources.recent().stream().map(Extent::of),
+                sources.blocks().stream().map(Extent::of));
+    }
+
+    private LeftOut leftOut(Extent data) {
+        return new LeftOut(
+                data.id.toString(),
+                data.kind,
+                data.end < startNanos
+                        ? "ends " + time(data.end) + ", before the window starts"
+                        : "starts " + time(data.start) + ", after the window ends");
     }
 
     @Override
@@ -247,7 +237,7 @@ final class QueryReport implements Explanation {
         outline.conditions().forEach(plan.putArray("conditions")::add);
         settings.forEach(plan.putArray("settings")::add);
         root.putObject("window").put("start", time(startNanos)).put("end", time(endNanos));
-        writeSources(root.putObject("sources"));
+        root.set("sources", sources);
         indexUse.ifPresent(use -> writeIndex(root.putObject("index"), use));
         ObjectNode jobs = root.putObject("jobs");
         ArrayNode listed = jobs.putArray("places");
@@ -257,23 +247,6 @@ final class QueryReport implements Explanation {
         }
         writeTotals(root.putObject("totals"));
         return root;
-    }
-
-    private void writeSources(ObjectNode node) {
-        node.put("liveParts", liveParts);
-        node.put("localBlocks", localBlocks);
-        if (partitions > 0) {
-            node.put("partitions", partitions);
-        }
-        node.put("storedBlocks", storedBlocks);
-        node.put("storedBytes", storedBytes);
-        node.put("storedBlocksThatRecentDataCovers", coveredBlocks);
-        node.put("outsideWindow", leftOutCount);
-        node.set("leftOut", Json.MAPPER.valueToTree(leftOut));
-        node.put("leftOutNotShown", leftOutCount - leftOut.size());
-        if (!damaged.isEmpty()) {
-            damaged.forEach(node.putArray("damaged")::add);
-        }
     }
 
     private static void writeIndex(ObjectNode node, IndexUse use) {
