@@ -46,20 +46,14 @@ final class McpTools {
                 documents(
                         "docs-traceql",
                         "Explains TraceQL, with examples. Read it before you write a query.",
-                        "docs://traceql/",
-                        Map.of(
-                                "basic", "basic",
-                                "aggregates", "aggregates",
-                                "structural", "structural",
-                                "metrics", "metrics")));
+                        "traceql-",
+                        List.of("aggregates", "basic", "metrics", "structural")));
         tools.add(
                 documents(
                         "docs-config",
                         "Explains how this server is configured.",
-                        "docs://config/",
-                        Map.of(
-                                "config-overview", "overview",
-                                "config-reference", "reference")));
+                        "",
+                        List.of("config-overview", "config-reference")));
         return tools;
     }
 
@@ -186,23 +180,17 @@ final class McpTools {
                 .orElse("");
     }
 
+    /** A tool for the documents whose names are a prefix and one of some choices. */
     private static Tool<Caller> documents(
-            String name, String description, String folder, Map<String, String> files) {
+            String name, String description, String prefix, List<String> choices) {
         return new Tool<>(
                 name,
                 description,
-                List.of(
-                        new Tool.Argument(
-                                "name",
-                                "which document",
-                                true,
-                                files.keySet().stream().sorted().toList())),
+                List.of(new Tool.Argument("name", "which document", true, choices)),
                 (arguments, caller) ->
                         new Tool.Content(
                                 "documentation",
                                 "markdown",
-                                Documents.find(folder + files.get(arguments.get("name")))
-                                        .orElseThrow()
-                                        .text()));
+                                Documents.text(prefix + arguments.get("name"))));
     }
 }

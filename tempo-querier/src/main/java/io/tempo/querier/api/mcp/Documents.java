@@ -38,6 +38,11 @@ public final class Documents {
         return ALL;
     }
 
+    /** The text of the document with that name, which must exist. */
+    public static String text(String name) {
+        return ALL.stream().filter(one -> one.name().equals(name)).findFirst().orElseThrow().text();
+    }
+
     /** The document with that address. */
     public static Optional<Document> find(String uri) {
         return ALL.stream().filter(document -> document.uri().equals(uri)).findFirst();

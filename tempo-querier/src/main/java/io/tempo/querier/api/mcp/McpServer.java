@@ -67,7 +67,6 @@ public final class McpServer<C> {
      * @param headers gives a header of the HTTP request, or null
      */
     public Answer answer(String message, UnaryOperator<String> headers, C caller) {
-        boolean stateless = false;
         JsonNode id = NODES.nullNode();
         try {
             JsonNode request = parse(message);
@@ -75,18 +74,15 @@ public final class McpServer<C> {
             if (given.isTextual() || given.isIntegralNumber()) {
                 id = given;
             } else if (!given.isMissingNode()) {
-                throw new RpcException(
-                        RpcException.INVALID_REQUEST,
+                throw RpcException.invalidRequest(
                         "the id of a request is a string or a whole number");
             }
             if (!request.path("jsonrpc").asText().equals("2.0")) {
-                throw new RpcException(
-                        RpcException.INVALID_REQUEST, "expected \"jsonrpc\": \"2.0\"");
+                throw RpcException.invalidRequest("expected \"jsonrpc\": \"2.0\"");
             }
             boolean isReply = request.has("result") || request.has("error");
             if (!request.path("method").isTextual() && !isReply) {
-                throw new RpcException(
-                        RpcException.INVALID_REQUEST, "the method of a request is a string");
+                throw RpcException.invalidRequest("the method of a request is a string");
             }
             String method = request.path("method").asText();
             JsonNode params = request.path("params");
@@ -96,23 +92,29 @@ public final class McpServer<C> {
             if (method.equals("initialize")) {
                 return new Answer(200, true, envelope(id, "result", initialize(params)));
             }
-            stateless = StatelessRevision.isUsed(method, params, headers);
-            if (stateless) {
-                Optional<RpcException> malformed = StatelessRevision.missingMeta(params);
-                if (malformed.isPresent()) {
-                    return new Answer(400, false, envelope(id, "error", malformed.get().toJson()));
-                }
-                StatelessRevision.check(method, params, headers);
+            if (StatelessRevision.isUsed(method, params, headers)) {
+                return answerStateless(id, method, params, headers, caller);
             }
+            return new Answer(200, false, envelope(id, "result", result(method, params, caller)));
+        } catch (RpcException e) {
+            return failure(200, id, e);
+        }
+    }
+
+    private Answer answerStateless(
+            JsonNode id, String method, JsonNode params, UnaryOperator<String> headers, C caller) {
+        try {
+            StatelessRevision.check(method, params, headers);
+        } catch (RpcException e) {
+            return failure(400, id, e);
+        }
+        try {
             ObjectNode result = result(method, params, caller);
-            if (stateless) {
-                StatelessRevision.complete(method, result, serverInfo());
-            }
+            StatelessRevision.complete(method, result, serverInfo());
             return new Answer(200, false, envelope(id, "result", result));
         } catch (RpcException e) {
-            RpcException error = stateless ? StatelessRevision.recoded(e) : e;
-            int status = stateless ? StatelessRevision.status(e) : 200;
-            return new Answer(status, false, envelope(id, "error", error.toJson()));
+            int status = e.code() == RpcException.UNKNOWN_METHOD ? 404 : 200;
+            return failure(status, id, StatelessRevision.recoded(e));
         }
     }
 
@@ -124,11 +126,10 @@ public final class McpServer<C> {
             throw new RpcException(RpcException.PARSE_ERROR, "the message: " + JsonProblem.of(e));
         }
         if (request != null && request.isArray()) {
-            throw new RpcException(
-                    RpcException.INVALID_REQUEST, "several messages at once are not supported");
+            throw RpcException.invalidRequest("several messages at once are not supported");
         }
         if (request == null || !request.isObject()) {
-            throw new RpcException(RpcException.INVALID_REQUEST, "the message is not a JSON object");
+            throw RpcException.invalidRequest("the message is not a JSON object");
         }
         return request;
     }
@@ -159,7 +160,9 @@ public final class McpServer<C> {
     }
 
     private static ObjectNode serverInfo() {
-        return NODES.objectNode().put("name", "tempo").put("version", BuildInfo.current().version());
+        return NODES.objectNode()
+                .put("name", "tempo")
+                .put("version", BuildInfo.current().version());
     }
 
     private static ObjectNode description() {
@@ -169,7 +172,10 @@ public final class McpServer<C> {
         capabilities.putObject("resources");
         result.put(
                 "instructions",
-                "Finds and measures traces. To diagnose a problem, begin with get-incidents, then get-errors or get-changes. Set short to true to save context. Look at the names and values of attributes before you write a query, and read docs-traceql for the language.");
+                "Finds and measures traces. To diagnose a problem, begin with get-incidents, then"
+                    + " get-errors or get-changes. Set short to true to save context. Look at the"
+                    + " names and values of attributes before you write a query, and read"
+                    + " docs-traceql for the language.");
         return result;
     }
 
@@ -210,8 +216,7 @@ public final class McpServer<C> {
         String name = params.path("name").asText();
         Tool<C> tool = tools.get(name);
         if (tool == null) {
-            throw new RpcException(
-                    RpcException.INVALID_PARAMS,
+            throw RpcException.invalidParams(
                     "there is no tool " + quoted(name) + ": expected one of " + tools.keySet());
         }
         try {
@@ -231,22 +236,19 @@ public final class McpServer<C> {
 
     private static Map<String, String> arguments(Tool<?> tool, JsonNode given) throws RpcException {
         if (!given.isMissingNode() && !given.isNull() && !given.isObject()) {
-            throw new RpcException(
-                    RpcException.INVALID_PARAMS, "the arguments of a tool are an object");
+            throw RpcException.invalidParams("the arguments of a tool are an object");
         }
         Map<String, String> arguments = new LinkedHashMap<>();
         for (Tool.Argument argument : tool.arguments()) {
             JsonNode value = given.path(argument.name());
             if (!value.isValueNode() && !value.isMissingNode()) {
-                throw new RpcException(
-                        RpcException.INVALID_PARAMS,
+                throw RpcException.invalidParams(
                         "the argument " + argument.name() + " is a string");
             }
             String text = value.isNull() ? "" : value.asText();
             if (text.isEmpty()) {
                 if (argument.required()) {
-                    throw new RpcException(
-                            RpcException.INVALID_PARAMS,
+                    throw RpcException.invalidParams(
                             "the tool "
                                     + tool.name()
                                     + " needs the argument "
@@ -257,8 +259,7 @@ public final class McpServer<C> {
                 continue;
             }
             if (!argument.choices().isEmpty() && !argument.choices().contains(text)) {
-                throw new RpcException(
-                        RpcException.INVALID_PARAMS,
+                throw RpcException.invalidParams(
                         "the argument "
                                 + argument.name()
                                 + " is one of "
@@ -308,23 +309,25 @@ public final class McpServer<C> {
 
     private static ObjectNode readDocument(JsonNode params) throws RpcException {
         String uri = params.path("uri").asText();
-        Documents.Document document =
-                Documents.find(uri)
-                        .orElseThrow(
-                                () ->
-                                        new RpcException(
-                                                RpcException.UNKNOWN_RESOURCE,
-                                                "there is no resource " + quoted(uri)));
+        Optional<Documents.Document> document = Documents.find(uri);
+        if (document.isEmpty()) {
+            throw new RpcException(
+                    RpcException.UNKNOWN_RESOURCE, "there is no resource " + quoted(uri));
+        }
         ObjectNode result = NODES.objectNode();
         result.putArray("contents")
                 .addObject()
                 .put("uri", uri)
                 .put("mimeType", "text/markdown")
-                .put("text", document.text());
+                .put("text", document.get().text());
         return result;
     }
 
     // ---- envelopes ----
+
+    private static Answer failure(int status, JsonNode id, RpcException error) {
+        return new Answer(status, false, envelope(id, "error", error.toJson()));
+    }
 
     private static Optional<String> envelope(JsonNode id, String field, JsonNode value) {
         ObjectNode answer = NODES.objectNode().put("jsonrpc", "2.0");

@@ -31,6 +31,14 @@ final class RpcException extends Exception {
         this.data = data;
     }
 
+    static RpcException invalidRequest(String message) {
+        return new RpcException(INVALID_REQUEST, message);
+    }
+
+    static RpcException invalidParams(String message) {
+        return new RpcException(INVALID_PARAMS, message);
+    }
+
     int code() {
         return code;
     }

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
@@ -37,19 +36,15 @@ final class StatelessRevision {
                 || REVISION.equals(headers.apply(REVISION_HEADER));
     }
 
-    /** The error of a request that does not name its revision in the message. */
-    static Optional<RpcException> missingMeta(JsonNode params) {
-        return params.path("_meta").has(REVISION_KEY)
-                ? Optional.empty()
-                : Optional.of(
-                        new RpcException(
-                                RpcException.INVALID_PARAMS,
-                                "expected params._meta with " + REVISION_KEY));
-    }
-
-    /** Refuses another revision, and headers that tell a proxy something else than the body. */
+    /**
+     * Refuses a request that does not name this revision in the message, and headers that tell a
+     * proxy something else than the body.
+     */
     static void check(String method, JsonNode params, UnaryOperator<String> headers)
             throws RpcException {
+        if (!params.path("_meta").has(REVISION_KEY)) {
+            throw RpcException.invalidParams("expected params._meta with " + REVISION_KEY);
+        }
         String wanted = params.path("_meta").path(REVISION_KEY).asText(REVISION);
         if (!wanted.equals(REVISION)) {
             ObjectNode data = JsonNodeFactory.instance.objectNode().put("requested", wanted);
@@ -89,19 +84,10 @@ final class StatelessRevision {
         }
     }
 
-    /** The HTTP status of an error. */
-    static int status(RpcException error) {
-        return switch (error.code()) {
-            case RpcException.HEADER_MISMATCH, RpcException.UNSUPPORTED_REVISION -> 400;
-            case RpcException.UNKNOWN_METHOD -> 404;
-            default -> 200;
-        };
-    }
-
     /** This revision has no code of its own for an unknown resource. */
     static RpcException recoded(RpcException error) {
         return error.code() == RpcException.UNKNOWN_RESOURCE
-                ? new RpcException(RpcException.INVALID_PARAMS, error.getMessage())
+                ? RpcException.invalidParams(error.getMessage())
                 : error;
     }
 }
