@@ -87,6 +87,7 @@ record Failure(HttpStatus status, Status.Code code, String message) {
             case 400 -> Status.Code.INVALID_ARGUMENT;
             case 401 -> Status.Code.UNKNOWN;
             case 404 -> Status.Code.NOT_FOUND;
+            case 413, 429 -> Status.Code.RESOURCE_EXHAUSTED;
             case 422 -> Status.Code.UNKNOWN;
             default -> Status.Code.INTERNAL;
         };
