@@ -3,6 +3,7 @@ package io.tempo.querier.api;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
@@ -10,7 +11,6 @@ import io.tempo.core.tempopb.SearchMetrics;
 import io.tempo.querier.frontend.Caller;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
 /**
@@ -35,14 +35,16 @@ record ApiCall(ServiceRequestContext ctx, HttpRequest request, List<TenantId> te
         return ResponseFormat.of(request.headers());
     }
 
-    /** Waits for the whole body; empty if it has more than {@code maxBytes}. */
-    Optional<String> body(long maxBytes) {
+    /** Waits for the whole body, and refuses one of more than {@code maxBytes}. */
+    String body(long maxBytes) throws ApiException {
         ctx.setMaxRequestLength(maxBytes);
         try {
-            return Optional.of(request.aggregate().join().contentUtf8());
+            return request.aggregate().join().contentUtf8();
         } catch (CompletionException e) {
             if (e.getCause() instanceof ContentTooLargeException) {
-                return Optional.empty();
+                throw new ApiException(
+                        HttpStatus.REQUEST_ENTITY_TOO_LARGE,
+                        "the request has more than " + maxBytes + " bytes");
             }
             throw e;
         }

@@ -9,6 +9,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.model.TenantId;
+import io.tempo.core.regex.Regexes;
 import io.tempo.core.server.PlainText;
 
 import java.time.Duration;
@@ -32,7 +33,11 @@ final class ApiHandler {
 
     private final Executor threads;
     private final ApiContext api;
-    private final UrlDenyList denied;
+
+    /**
+     * URLs that an operator does not want to be answered; RE2, found anywhere in path and query.
+     */
+    private final List<com.google.re2j.Pattern> denied;
 
     /** Answers a request of some tenants; may block. */
     interface Endpoint {
@@ -42,7 +47,7 @@ final class ApiHandler {
     ApiHandler(Executor threads, ApiContext api) {
         this.threads = threads;
         this.api = api;
-        this.denied = new UrlDenyList(api.config().urlDenyList());
+        this.denied = api.config().urlDenyList().stream().map(Regexes::compile).toList();
     }
 
     HttpService service(Endpoint endpoint) {
@@ -78,7 +83,11 @@ final class ApiHandler {
     private HttpResponse answer(Endpoint endpoint, ServiceRequestContext ctx, HttpRequest request) {
         try {
             List<TenantId> of = api.tenants(ctx);
-            denied.check(request.path());
+            String url = request.path();
+            if (denied.stream().anyMatch(pattern -> pattern.matcher(url).find())) {
+                throw ApiException.badRequest(
+                        "the URL " + url + " is refused: it matches query_frontend.url_deny_list");
+            }
             return endpoint.serve(new ApiCall(ctx, request, of));
         } catch (Exception | Error e) {
             Failure failure = Failure.logged(request.path(), e);

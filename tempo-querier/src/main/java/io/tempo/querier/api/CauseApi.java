@@ -12,6 +12,7 @@ import io.tempo.core.otlp.OtlpJson;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
+import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.TraceAnswer;
 import io.tempo.querier.job.TraceColumns;
 
@@ -30,18 +31,14 @@ final class CauseApi {
 
     private final TraceApi traces;
     private final int maxBodyBytes;
+
+    /** The budget for answers, which sent traces share. */
     private final MemoryAccount bodies;
 
-    /**
-     * The endpoints.
-     *
-     * @param bodies the budget for answers, which sent traces share
-     * @param maxTraceBytes the encoded size of the largest trace that can be decoded
-     */
-    CauseApi(TraceApi traces, MemoryAccount bodies, long maxTraceBytes) {
+    CauseApi(TraceApi traces, QueryFrontend frontend) {
         this.traces = traces;
-        this.maxBodyBytes = (int) Math.min(maxTraceBytes, MAX_BODY_BYTES);
-        this.bodies = bodies;
+        this.maxBodyBytes = (int) Math.min(frontend.maxWholeTraceBytes(), MAX_BODY_BYTES);
+        this.bodies = frontend.answerBudget();
     }
 
     /** {@code GET /api/v2/traces/{id}/cause}. */

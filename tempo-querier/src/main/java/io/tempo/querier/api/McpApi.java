@@ -20,7 +20,6 @@ import io.tempo.querier.frontend.Caller;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -55,14 +54,9 @@ final class McpApi implements AutoCloseable {
         if (call.request().method() != HttpMethod.GET
                 && call.request().method() != HttpMethod.DELETE) {
             // Some clients take it for a failure if they are answered before all is sent.
-            Optional<String> message = call.body(MAX_MESSAGE_BYTES);
-            if (message.isEmpty()) {
-                return PlainText.of(
-                        HttpStatus.REQUEST_ENTITY_TOO_LARGE,
-                        "the request has more than " + MAX_MESSAGE_BYTES + " bytes");
-            }
+            String message = call.body(MAX_MESSAGE_BYTES);
             return call.request().method() == HttpMethod.POST
-                    ? post(call.request(), message.get(), call.caller())
+                    ? post(call.request(), message, call.caller())
                     : PlainText.of(HttpStatus.NOT_FOUND, "expected POST, GET or DELETE");
         }
         if (session.isEmpty()) {

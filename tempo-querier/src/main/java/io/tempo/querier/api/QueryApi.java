@@ -87,7 +87,7 @@ public final class QueryApi implements AutoCloseable {
         this.explain = new ExplainApi(search, metrics, config);
         this.text = new TextApi(search, tags, traces, api);
         this.differences = new TraceDiffApi(traces);
-        this.causes = new CauseApi(traces, frontend.answerBudget(), frontend.maxWholeTraceBytes());
+        this.causes = new CauseApi(traces, frontend);
         this.diagnosis = new DiagnosisApi(api);
         McpTools tools = new McpTools(differences, tags, clock);
         this.mcp =

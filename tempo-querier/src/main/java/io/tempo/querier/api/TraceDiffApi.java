@@ -18,7 +18,6 @@ import io.tempo.querier.api.diff.TraceComparison;
 import io.tempo.querier.frontend.Caller;
 
 import java.util.List;
-import java.util.Optional;
 
 /** {@code /api/v2/traces/diff}: how two traces differ. */
 final class TraceDiffApi {
@@ -44,13 +43,7 @@ final class TraceDiffApi {
         if (call.request().method() != HttpMethod.POST) {
             return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
-        Optional<String> body = call.body(MAX_REQUEST_BYTES);
-        if (body.isEmpty()) {
-            throw new ApiException(
-                    HttpStatus.REQUEST_ENTITY_TOO_LARGE,
-                    "the request has more than " + MAX_REQUEST_BYTES + " bytes");
-        }
-        JsonNode question = parse(body.get());
+        JsonNode question = parse(call.body(MAX_REQUEST_BYTES));
         ObjectNode answer =
                 diff(
                         side(question, "base"),
