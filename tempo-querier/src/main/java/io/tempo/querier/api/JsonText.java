@@ -13,10 +13,8 @@ final class JsonText {
 
     /** Shortest decimal that reads back the same; with an exponent below 1e-6 and from 1e21. */
     static void number(StringBuilder out, double d) {
-        if (Double.isNaN(d)) {
-            out.append("\"NaN\"");
-        } else if (Double.isInfinite(d)) {
-            out.append(d > 0 ? "\"Infinity\"" : "\"-Infinity\"");
+        if (!Double.isFinite(d)) {
+            out.append('"').append(d).append('"');
         } else if (d == 0) {
             out.append(1 / d < 0 ? "-0" : "0");
         } else if (Math.rint(d) == d && Math.abs(d) < MAX_EXACT) {
@@ -25,18 +23,8 @@ final class JsonText {
             out.append(d); // Java writes these without an exponent
         } else {
             BigDecimal decimal = new BigDecimal(Double.toString(d)).stripTrailingZeros();
-            double magnitude = Math.abs(d);
-            if (magnitude >= 1e-6 && magnitude < 1e21) {
-                out.append(decimal.toPlainString());
-                return;
-            }
-            String digits = decimal.unscaledValue().abs().toString();
-            int exponent = digits.length() - 1 - decimal.scale();
-            out.append(d < 0 ? "-" : "").append(digits.charAt(0));
-            if (digits.length() > 1) {
-                out.append('.').append(digits, 1, digits.length());
-            }
-            out.append('e').append(exponent < 0 ? '-' : '+').append(Math.abs(exponent));
+            boolean isPlain = Math.abs(d) >= 1e-6 && Math.abs(d) < 1e21;
+            out.append(isPlain ? decimal.toPlainString() : decimal.toString().replace('E', 'e'));
         }
     }
 
