@@ -21,7 +21,7 @@ import io.tempo.metricsgen.MetricsGenerator;
 import io.tempo.metricsgen.kafka.LogReader;
 import io.tempo.metricsgen.processor.ProcessorSettings;
 import io.tempo.metricsgen.remotewrite.RemoteWrite;
-import io.tempo.querier.remote.FrontendAddresses;
+import io.tempo.querier.remote.DnsResolver;
 
 import java.io.IOException;
 import java.time.Clock;
@@ -135,7 +135,7 @@ final class ConfigurationCheck {
             case QUERIER -> {
                 storage();
                 spanLog();
-                attempt(() -> FrontendAddresses.of(config.querier().frontendWorker()));
+                attempt(() -> DnsResolver.configured(config.querier().frontendWorker()));
                 client(
                         "querier.frontend_worker.grpc_client_config",
                         config.querier().frontendWorker().grpcClientConfig());

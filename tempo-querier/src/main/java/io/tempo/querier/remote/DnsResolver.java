@@ -2,6 +2,8 @@ package io.tempo.querier.remote;
 
 import com.linecorp.armeria.client.Endpoint;
 
+import io.tempo.core.config.QuerierConfig;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -22,66 +24,63 @@ import javax.naming.directory.InitialDirContext;
  * host, {@code dnssrv+name} and {@code dnssrvnoa+name} for all addresses of the hosts that the
  * name's SRV records (RFC 2782) list.
  */
-final class DnsResolver implements FrontendResolver {
+public final class DnsResolver implements FrontendResolver {
 
     private static final String SRV_TIMEOUT_MILLIS = "2000";
 
-    /** What an address of the configuration says. */
-    private sealed interface Form {
-
-        record Host(Endpoint endpoint) implements Form {}
-
-        record Srv(String name) implements Form {}
+    /** Whether an address names SRV records, and not a host. */
+    private static boolean isSrv(String address) {
+        return address.startsWith("dnssrv+") || address.startsWith("dnssrvnoa+");
     }
 
-    private static Form parse(String address) {
+    private static Endpoint server(String address) {
         int plus = address.indexOf('+');
-        String kind = plus < 0 ? "" : address.substring(0, plus);
-        String rest = address.substring(plus + 1);
-        return switch (kind) {
-            case "dnssrv", "dnssrvnoa" -> new Form.Srv(rest);
-            case "", "dns" -> {
-                String bare = rest.startsWith("dns:///") ? rest.substring(7) : rest;
-                Endpoint endpoint;
-                try {
-                    endpoint = Endpoint.parse(bare);
-                } catch (IllegalArgumentException e) {
-                    throw new IllegalArgumentException(expected(address), e);
-                }
-                if (!endpoint.hasPort()) {
-                    throw new IllegalArgumentException(expected(address));
-                }
-                yield new Form.Host(endpoint);
-            }
-            default -> throw new IllegalArgumentException(expected(address));
-        };
+        if (plus > 0 && !address.startsWith("dns+")) {
+            throw new IllegalArgumentException(expected(address));
+        }
+        Endpoint server;
+        try {
+            server = Endpoint.parse(address.substring(plus + 1).replaceFirst("^dns:///", ""));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(expected(address), e);
+        }
+        if (!server.hasPort()) {
+            throw new IllegalArgumentException(expected(address));
+        }
+        return server;
     }
 
     private static String expected(String address) {
-        return "address \"" + address + "\": expected host:port, dns+host:port or dnssrv+name";
+        return "querier.frontend_worker.frontend_address: address \""
+                + address
+                + "\": expected host:port, dns+host:port or dnssrv+name";
     }
 
     /**
-     * Checks an address without looking it up.
+     * The configured addresses, checked without looking them up; none if none is configured.
      *
-     * @throws IllegalArgumentException saying what is expected
+     * @throws IllegalArgumentException naming the key and what is expected
      */
-    static void check(String address) {
-        parse(address);
+    public static List<String> configured(QuerierConfig.FrontendWorker worker) {
+        List<String> addresses =
+                Arrays.stream(worker.frontendAddress().split(","))
+                        .map(String::strip)
+                        .filter(address -> !address.isEmpty())
+                        .toList();
+        addresses.stream().filter(address -> !isSrv(address)).forEach(DnsResolver::server);
+        return addresses;
     }
 
     @Override
     public List<Endpoint> resolve(String address) throws IOException {
-        return switch (parse(address)) {
-            case Form.Host host -> addresses(host.endpoint());
-            case Form.Srv srv -> {
-                List<Endpoint> all = new ArrayList<>();
-                for (Endpoint target : targets(srv.name())) {
-                    all.addAll(addresses(target));
-                }
-                yield all;
-            }
-        };
+        if (!isSrv(address)) {
+            return addresses(server(address));
+        }
+        List<Endpoint> all = new ArrayList<>();
+        for (Endpoint target : targets(address.substring(address.indexOf('+') + 1))) {
+            all.addAll(addresses(target));
+        }
+        return all;
     }
 
     private static List<Endpoint> addresses(Endpoint server) throws UnknownHostException {

@@ -107,7 +107,7 @@ public final class FrontendPullers implements AutoCloseable {
             JobRunner runner)
             throws IOException {
         QuerierConfig.FrontendWorker worker = config.frontendWorker();
-        List<String> addresses = FrontendAddresses.of(worker);
+        List<String> addresses = DnsResolver.configured(worker);
         if (addresses.isEmpty()) {
             throw new IllegalArgumentException("querier.frontend_worker.frontend_address is empty");
         }
