@@ -69,7 +69,7 @@ final class LiveStoreCalls implements AutoCloseable {
     JobResult await() throws InterruptedException {
         do {
             callNext();
-        } while (client.settings().askAll() && !candidates.isEmpty());
+        } while (!client.config().partitionRing().minimizeRequests() && !candidates.isEmpty());
         while (!waiting.isEmpty()) {
             Call call = ended.poll(CANCEL_CHECK_NANOS, TimeUnit.NANOSECONDS);
             if (control.isCancelled()) {
@@ -85,7 +85,7 @@ final class LiveStoreCalls implements AutoCloseable {
                 String after = "no answer within " + timeout().toMillis() + " ms";
                 waiting.forEach(late -> unreachable(late.member, after));
                 break;
-            } else if (isOver(lastCall, client.settings().hedgingDelay())) {
+            } else if (isOver(lastCall, client.config().partitionRing().hedgingDelay())) {
                 waiting.forEach(slow -> client.avoid(slow.member));
                 callNext();
             }
@@ -103,8 +103,8 @@ final class LiveStoreCalls implements AutoCloseable {
 
     private Duration timeout() {
         return switch (job.task()) {
-            case Task.OfTables<?> _, Task.OfParts<?> _ -> client.settings().tableTimeout();
-            case Task.OfTraces<?> task -> client.settings().traceTimeout();
+            case Task.OfTables<?> _, Task.OfParts<?> _ -> client.config().search().queryTimeout();
+            case Task.OfTraces<?> task -> client.config().traceById().queryTimeout();
         };
     }
 

@@ -26,7 +26,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -46,31 +45,14 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LiveStoreClient.class);
 
-    private final Settings settings;
+    private final QuerierConfig config;
+    private final BackoffConfig backoff;
     private final GrpcChannels channels;
     private final Supplier<PartitionOwnership> owners;
     private final Runnable ownersDoubtful;
     private final Map<String, RecentJobsGrpc.RecentJobsFutureStub> stubs =
             new ConcurrentHashMap<>();
     private final Map<String, Avoided> avoided = new ConcurrentHashMap<>();
-
-    /**
-     * What a client is set to do.
-     *
-     * @param preferredZone whose live-stores are asked first; "" for none
-     * @param askAll whether all live-stores of a partition are asked at once
-     * @param hedgingDelay after which the next live-store is asked as well; zero for never
-     * @param tableTimeout the longest that searches and the like wait; zero for no limit
-     * @param traceTimeout the longest that lookups of traces wait; zero for no limit
-     * @param backoff how long a live-store that does not answer is asked after all others
-     */
-    record Settings(
-            String preferredZone,
-            boolean askAll,
-            Duration hedgingDelay,
-            Duration tableTimeout,
-            Duration traceTimeout,
-            BackoffConfig backoff) {}
 
     /**
      * A live-store that did not answer when it was last asked.
@@ -82,15 +64,18 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
     /**
      * A client.
      *
+     * @param backoff how long a live-store that does not answer is asked after all others
      * @param owners who has which partition, as known now
      * @param ownersDoubtful told that this has turned out to be wrong; must be quick
      */
     LiveStoreClient(
-            Settings settings,
+            QuerierConfig config,
+            BackoffConfig backoff,
             GrpcChannels channels,
             Supplier<PartitionOwnership> owners,
             Runnable ownersDoubtful) {
-        this.settings = settings;
+        this.config = config;
+        this.backoff = backoff;
         this.channels = channels;
         this.owners = owners;
         this.ownersDoubtful = ownersDoubtful;
@@ -103,16 +88,10 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
      */
     public static LiveStoreClient open(Config config, PartitionOwners owners, InternalToken token)
             throws IOException {
-        QuerierConfig querier = config.querier();
         GrpcClientConfig client = config.liveStoreClient().grpcClientConfig();
         return new LiveStoreClient(
-                new Settings(
-                        querier.partitionRing().preferredZone(),
-                        !querier.partitionRing().minimizeRequests(),
-                        querier.partitionRing().hedgingDelay(),
-                        querier.search().queryTimeout(),
-                        querier.traceById().queryTimeout(),
-                        client.backoffConfig()),
+                config.querier(),
+                client.backoffConfig(),
                 GrpcChannels.of("live_store_client.grpc_client_config", client, token),
                 owners::ownership,
                 owners::refreshSoon);
@@ -156,8 +135,8 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
         }
     }
 
-    Settings settings() {
-        return settings;
+    QuerierConfig config() {
+        return config;
     }
 
     /**
@@ -171,7 +150,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
             return all;
         }
         Collections.rotate(all, -(partitions.getFirst() % all.size()));
-        String zone = settings.preferredZone();
+        String zone = config.partitionRing().preferredZone();
         Comparator<LiveStoreMember> order =
                 Comparator.comparing((LiveStoreMember m) -> isAvoided(m.address()))
                         .thenComparing(m -> !zone.isEmpty() && !m.zone().equals(zone));
@@ -182,8 +161,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
     private boolean isAvoided(String address) {
         Avoided since = avoided.get(address);
         return since != null
-                && System.nanoTime() - since.sinceNanos
-                        < settings.backoff().after(since.failures).toNanos();
+                && System.nanoTime() - since.sinceNanos < backoff.after(since.failures).toNanos();
     }
 
     /** Asks other live-stores first until this one has answered, each time for twice as long. */

@@ -7,6 +7,7 @@ import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
+import io.tempo.core.config.QuerierConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.server.GrpcChannels;
@@ -79,7 +80,8 @@ final class LargeTracesTest {
     private GrpcChannels channels() throws Exception {
         GrpcChannels channels =
                 GrpcChannels.of(
-                        "test", ConfigLoader.fromYaml("").querier().frontendWorker().grpcClientConfig());
+                        "test",
+                        ConfigLoader.fromYaml("").querier().frontendWorker().grpcClientConfig());
         open.add(channels);
         return channels;
     }
@@ -169,19 +171,11 @@ final class LargeTracesTest {
                 Traces.columns(LargeTraces.half(0, spans, 0).toByteArray()),
                 Traces.columns(LargeTraces.half(0, spans, 1).toByteArray()));
         Duration never = Duration.ofMinutes(1);
+        QuerierConfig config = LiveStoresFixture.settings("", never, never);
         LiveStoreClient client =
                 new LiveStoreClient(
-                        new LiveStoreClient.Settings(
-                                "",
-                                false,
-                                never,
-                                never,
-                                never,
-                                ConfigLoader.fromYaml("")
-                                        .querier()
-                                        .frontendWorker()
-                                        .grpcClientConfig()
-                                        .backoffConfig()),
+                        config,
+                        config.frontendWorker().grpcClientConfig().backoffConfig(),
                         channels(),
                         () -> new PartitionOwnership(List.of(List.of(store.member()))),
                         () -> {});

@@ -9,6 +9,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanCopier;
 import io.tempo.core.config.GrpcClientConfig;
+import io.tempo.core.config.QuerierConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
@@ -125,9 +126,14 @@ abstract class LiveStoresFixture {
         workers.shutdown();
     }
 
-    static LiveStoreClient.Settings settings(String zone, Duration hedgingDelay, Duration timeout) {
-        return new LiveStoreClient.Settings(
-                zone, false, hedgingDelay, timeout, timeout, config(16 << 20).backoffConfig());
+    static QuerierConfig settings(String zone, Duration hedgingDelay, Duration timeout) {
+        QuerierConfig defaults = ConfigLoader.fromYaml("").querier();
+        return new QuerierConfig(
+                new QuerierConfig.Query(timeout),
+                new QuerierConfig.Query(timeout),
+                new QuerierConfig.PartitionRing(true, hedgingDelay, zone),
+                defaults.maxConcurrentQueries(),
+                defaults.frontendWorker());
     }
 
     private static GrpcClientConfig config(int maxSend) {
@@ -145,11 +151,11 @@ abstract class LiveStoresFixture {
     }
 
     /** A querier that pulls from the frontend. */
-    void querier(LiveStoreClient.Settings settings) throws Exception {
+    void querier(QuerierConfig settings) throws Exception {
         querier(settings, 16 << 20);
     }
 
-    void querier(LiveStoreClient.Settings settings, int maxSend) throws Exception {
+    void querier(QuerierConfig settings, int maxSend) throws Exception {
         ServerBuilder builder = TestServers.builder();
         JobServer.register(builder, kit.queue, 16 << 20);
         Server frontend = builder.build();
@@ -157,7 +163,11 @@ abstract class LiveStoresFixture {
         open.add(frontend);
         LiveStoreClient client =
                 new LiveStoreClient(
-                        settings, channels(maxSend), () -> owners, doubts::incrementAndGet);
+                        settings,
+                        config(maxSend).backoffConfig(),
+                        channels(maxSend),
+                        () -> owners,
+                        doubts::incrementAndGet);
         open.add(
                 new JobPuller(
                         new JobPuller.Settings(
