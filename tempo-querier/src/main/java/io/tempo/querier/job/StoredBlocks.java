@@ -3,7 +3,6 @@ package io.tempo.querier.job;
 import com.google.protobuf.ByteString;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
@@ -12,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Blocks whose spans a query gets from object storage, so that it does not want them from the span
@@ -92,10 +92,10 @@ public final class StoredBlocks {
     /** The blocks with these ids. */
     public static StoredBlocks of(Collection<UUID> blocks) {
         UUID[] sorted = blocks.toArray(UUID[]::new);
-        Arrays.sort(sorted, (a, b) -> compare(high(a), low(a), high(b), low(b)));
+        Arrays.sort(sorted, StoredBlocks::compare);
         ByteBuffer ids = ByteBuffer.allocate(sorted.length * ID_BYTES);
         for (UUID id : sorted) {
-            ids.putLong(high(id)).putLong(low(id));
+            ids.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
         }
         return new StoredBlocks(ByteString.copyFrom(ids.flip()));
     }
@@ -112,9 +112,7 @@ public final class StoredBlocks {
         }
         StoredBlocks blocks = new StoredBlocks(bytes);
         for (int i = 1; i < blocks.size; i++) {
-            int before = ID_BYTES * (i - 1);
-            if (blocks.compareAt(i, blocks.ids.getLong(before), blocks.ids.getLong(before + 8))
-                    < 0) {
+            if (compare(blocks.get(i), blocks.get(i - 1)) < 0) {
                 throw new IllegalArgumentException(
                         "ids of stored blocks must ascend, number " + i + " does not");
             }
@@ -150,29 +148,20 @@ public final class StoredBlocks {
 
     /** The ids that are named. */
     public List<UUID> named() {
-        List<UUID> named = new ArrayList<>();
-        for (int at = 0; at < size * ID_BYTES; at += ID_BYTES) {
-            named.add(new UUID(ids.getLong(at), ids.getLong(at + Long.BYTES)));
-        }
-        return named;
+        return IntStream.range(0, size).mapToObj(this::get).toList();
     }
 
-    private static long high(UUID id) {
-        return id.getMostSignificantBits();
-    }
-
-    private static long low(UUID id) {
-        return id.getLeastSignificantBits();
-    }
-
-    private static int compare(long highA, long lowA, long highB, long lowB) {
-        int order = Long.compareUnsigned(highA, highB);
-        return order != 0 ? order : Long.compareUnsigned(lowA, lowB);
-    }
-
-    private int compareAt(int index, long high, long low) {
+    private UUID get(int index) {
         int at = ID_BYTES * index;
-        return compare(ids.getLong(at), ids.getLong(at + Long.BYTES), high, low);
+        return new UUID(ids.getLong(at), ids.getLong(at + Long.BYTES));
+    }
+
+    /** The order of the bytes; {@link UUID#compareTo} takes the halves for signed numbers. */
+    private static int compare(UUID a, UUID b) {
+        int order = Long.compareUnsigned(a.getMostSignificantBits(), b.getMostSignificantBits());
+        return order != 0
+                ? order
+                : Long.compareUnsigned(a.getLeastSignificantBits(), b.getLeastSignificantBits());
     }
 
     /** Whether a block is one of them. */
@@ -181,7 +170,7 @@ public final class StoredBlocks {
         int to = size - 1;
         while (from <= to) {
             int middle = (from + to) >>> 1;
-            int order = compareAt(middle, high(block), low(block));
+            int order = compare(get(middle), block);
             if (order == 0) {
                 return true;
             }
