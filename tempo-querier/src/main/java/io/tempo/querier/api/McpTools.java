@@ -33,14 +33,12 @@ final class McpTools {
             MetricsApi metrics,
             TextApi text,
             TraceApi traces,
-            DiagnosisApi diagnosis,
-            MapApi map) {
+            DiagnosisApi diagnosis) {
         List<Tool<Caller>> tools = new ArrayList<>();
         tools.add(new McpSearch(search, text, clock).tool());
         tools.addAll(new McpMetrics(metrics, text, clock).tools());
         tools.add(new McpTrace(traces).tool());
         tools.addAll(new McpDiagnosis(diagnosis, new McpStackTraces(traces), clock).tools());
-        tools.add(map.tool());
         tools.add(diffTool());
         tools.add(attributeNamesTool());
         tools.add(attributeValuesTool());
@@ -48,20 +46,14 @@ final class McpTools {
                 documents(
                         "docs-traceql",
                         "Explains TraceQL, with examples. Read it before you write a query.",
-                        "docs://traceql/",
-                        Map.of(
-                                "basic", "basic",
-                                "aggregates", "aggregates",
-                                "structural", "structural",
-                                "metrics", "metrics")));
+                        "traceql-",
+                        List.of("aggregates", "basic", "metrics", "structural")));
         tools.add(
                 documents(
                         "docs-config",
                         "Explains how this server is configured.",
-                        "docs://config/",
-                        Map.of(
-                                "config-overview", "overview",
-                                "config-reference", "reference")));
+                        "",
+                        List.of("config-overview", "config-reference")));
         return tools;
     }
 
@@ -133,9 +125,11 @@ final class McpTools {
 
     private Tool.Content attributeValues(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        String name = inAnyScope(arguments.get("name"));
-        Parameters parameters = Parameters.NONE.with("q", arguments.get("filter-query"));
-        var values = tags.valuesV2(name, parameters, caller, PartialAnswers.unwanted()).message();
+        Parameters parameters =
+                Parameters.NONE
+                        .with(TagApi.TAG, inAnyScope(arguments.get("name")))
+                        .with("q", arguments.get("filter-query"));
+        var values = tags.valuesV2(parameters, caller, PartialAnswers.unwanted()).message();
         return Tool.Content.json(
                 "attribute-values",
                 LlmFormat.tagValues(values),
@@ -186,23 +180,17 @@ final class McpTools {
                 .orElse("");
     }
 
+    /** A tool for the documents whose names are a prefix and one of some choices. */
     private static Tool<Caller> documents(
-            String name, String description, String folder, Map<String, String> files) {
+            String name, String description, String prefix, List<String> choices) {
         return new Tool<>(
                 name,
                 description,
-                List.of(
-                        new Tool.Argument(
-                                "name",
-                                "which document",
-                                true,
-                                files.keySet().stream().sorted().toList())),
+                List.of(new Tool.Argument("name", "which document", true, choices)),
                 (arguments, caller) ->
                         new Tool.Content(
                                 "documentation",
                                 "markdown",
-                                Documents.find(folder + files.get(arguments.get("name")))
-                                        .orElseThrow()
-                                        .text()));
+                                Documents.text(prefix + arguments.get("name"))));
     }
 }
