@@ -18,7 +18,6 @@ import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.Place;
 import io.tempo.querier.job.CensusTask;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
@@ -34,7 +33,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -113,11 +111,10 @@ public final class PageQueries {
     private Census census(CensusTask task, List<PlannedJob> jobs) throws InterruptedException {
         Census all = new Census(task.plan());
         Merger merger =
-                Merger.of(
-                        (_, result) -> {
-                            all.add(task.answerOf(result).census());
-                            session.hold(all.memoryBytes());
-                        });
+                (_, result) -> {
+                    all.add(task.answerOf(result).census());
+                    session.hold(all.memoryBytes());
+                };
         session.run(task, jobs, merger, _ -> {});
         return all;
     }
@@ -158,7 +155,7 @@ public final class PageQueries {
         TopTraces top = new TopTraces(task.order(), limit, () -> 0, Long.MAX_VALUE);
         SearchTask ofAnyTime = task.atAnyTime();
         List<PlannedJob> overflown = new ArrayList<>();
-        BiConsumer<PlannedJob, JobResult> merge =
+        Merger merge =
                 (job, result) -> {
                     List<TraceMatch> found = task.answerOf(result).traces();
                     if (job.job().task().equals(ofAnyTime) && found.size() >= limit) {

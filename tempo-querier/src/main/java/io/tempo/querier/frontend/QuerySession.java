@@ -17,7 +17,6 @@ import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.index.IndexReads;
 import io.tempo.querier.job.CensusTask;
-import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
@@ -31,7 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -277,10 +275,9 @@ final class QuerySession implements AutoCloseable {
     }
 
     /** Runs jobs that prepare or complete a search; {@code results} reserves what it keeps. */
-    void runInOrder(List<PlannedJob> jobs, BiConsumer<PlannedJob, JobResult> results)
-            throws InterruptedException {
+    void runInOrder(List<PlannedJob> jobs, Merger results) throws InterruptedException {
         if (!jobs.isEmpty()) {
-            run(jobs, Merger.of(results), config().search().concurrentJobs(), _ -> {});
+            run(jobs, results, config().search().concurrentJobs(), _ -> {});
         }
     }
 

@@ -339,7 +339,7 @@ public final class TraceLookup {
         int concurrent = config.traceById().concurrentShards();
         session.run(
                 about.stream().map(each -> shard.apply(each).job(task.apply(each))).toList(),
-                Merger.of((done, result) -> found.accept(TraceShard.of(done), first.answerOf(result))),
+                (done, result) -> found.accept(TraceShard.of(done), first.answerOf(result)),
                 concurrent == 0 ? Integer.MAX_VALUE : concurrent,
                 run -> {});
     }

@@ -32,11 +32,6 @@ record TestMerger(
     }
 
     @Override
-    public long memoryBytes() {
-        return 0;
-    }
-
-    @Override
     public boolean needs(PlannedJob job) {
         return needed.test(job);
     }
