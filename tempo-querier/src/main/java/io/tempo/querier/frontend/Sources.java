@@ -5,6 +5,7 @@ import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.peers.Roster;
+import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.BlockList;
@@ -13,33 +14,46 @@ import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Where the data of one tenant lies at one moment: recent parts or partitions of the span log, and
  * the blocks in object storage. Each span that was acknowledged before {@link #open} is in exactly
  * one of them.
+ *
+ * @param known the list of blocks, and what is wrong with it
+ * @param recent parts in this process that count; readable until {@link #close}
+ * @param partitions of the span log to ask for what is in none of the blocks
+ * @param blocks live blocks in object storage that count
+ * @param missingRecent what is wrong if there is more recent data than this
+ * @param view recent data of this process; empty where live-stores have it
  */
-public final class Sources implements AutoCloseable {
+public record Sources(
+        TenantId tenant,
+        KnownBlocks known,
+        List<RecentPart> recent,
+        List<Scope.Partitions> partitions,
+        List<BlockMeta> blocks,
+        List<String> missingRecent,
+        Optional<RecentView> view)
+        implements AutoCloseable {
 
     /** Blocks are not written, copied and merged faster than so many views are opened. */
     private static final int MOST_VIEWS = 5;
 
-    private final TenantId tenant;
-    private final KnownBlocks known;
-    private final RecentPlaces places;
-
-    /** Recent data of this process; empty where live-stores have it. */
-    private final Optional<RecentView> view;
-
+    /** All live blocks, beside recent data in other processes. */
     private Sources(
-            TenantId tenant, KnownBlocks known, RecentPlaces places, Optional<RecentView> view) {
-        this.tenant = tenant;
-        this.known = known;
-        this.places = places;
-        this.view = view;
+            TenantId tenant,
+            KnownBlocks known,
+            List<Scope.Partitions> scopes,
+            List<String> missing) {
+        this(tenant, known, List.of(), scopes, known.blocks().live(), missing, Optional.empty());
     }
 
     /** What there is now. */
@@ -50,18 +64,21 @@ public final class Sources implements AutoCloseable {
                 // The roster first: the list then has the blocks of all members that have left.
                 Roster roster = peers.roster().get();
                 KnownBlocks known = blocks.known(tenant);
-                RecentPlaces places = RecentPlaces.of(roster, known.blocks(), now);
-                yield new Sources(tenant, known, places, Optional.empty());
+                List<Scope.Partitions> members =
+                        roster.members().stream()
+                                .map(peer -> PartitionScopes.of(peer, known.blocks(), now))
+                                .toList();
+                yield new Sources(tenant, known, members, roster.doubt().stream().toList());
             }
             case RecentSource.Partitions partitions -> {
                 KnownBlocks known = blocks.known(tenant);
-                TenantBlocks listed = known.blocks();
                 PartitionOwnership owners = partitions.owners().get();
-                RecentPlaces places =
-                        owners.partitions().isPresent()
-                                ? RecentPlaces.of(owners, listed, now)
-                                : RecentPlaces.unknown(listed);
-                yield new Sources(tenant, known, places, Optional.empty());
+                if (owners.partitions().isEmpty()) {
+                    String unknown = "recent data: the Kafka partitions are not known yet";
+                    yield new Sources(tenant, known, List.of(), List.of(unknown));
+                }
+                List<Scope.Partitions> groups = PartitionScopes.of(owners, known.blocks(), now);
+                yield new Sources(tenant, known, groups, List.of());
             }
         };
     }
@@ -73,10 +90,8 @@ public final class Sources implements AutoCloseable {
             RecentView view = local.data().open(tenant);
             try {
                 KnownBlocks known = blocks.known(tenant);
-                TenantBlocks listed = known.blocks();
-                if (attempt == MOST_VIEWS || !RecentPlaces.isOvertaken(view, listed)) {
-                    RecentPlaces places = RecentPlaces.of(view, listed);
-                    return new Sources(tenant, known, places, Optional.of(view));
+                if (attempt == MOST_VIEWS || !isOvertaken(view, known.blocks())) {
+                    return of(tenant, known, view);
                 }
             } catch (RuntimeException e) {
                 view.close();
@@ -86,24 +101,42 @@ public final class Sources implements AutoCloseable {
         }
     }
 
-    /** Whose data it is. */
-    TenantId tenant() {
-        return tenant;
+    /**
+     * Whether spans that were in memory when a view was opened are also in a merged block of the
+     * list by now, so that another view is needed.
+     */
+    private static boolean isOvertaken(RecentView view, TenantBlocks listed) {
+        Set<UUID> inMemory = new HashSet<>(view.blockIds());
+        for (RecentPart part : view.parts()) {
+            if (part instanceof BlockPart) {
+                inMemory.remove(part.blockId());
+            }
+        }
+        return inMemory.stream().anyMatch(listed::isReplaced);
     }
 
-    /** Recent parts in this process that count. */
-    public List<RecentPart> recent() {
-        return places.parts();
+    /** What a view has, and the blocks that it does not have. */
+    private static Sources of(TenantId tenant, KnownBlocks known, RecentView view) {
+        TenantBlocks listed = known.blocks();
+        List<RecentPart> parts = new ArrayList<>(view.parts());
+        parts.removeIf(part -> RecentView.isRepeated(part, listed::isLive, listed::isReplaced));
+        Set<UUID> here = view.blockIds();
+        List<BlockMeta> blocks =
+                listed.live().stream().filter(meta -> !here.contains(meta.blockId())).toList();
+        return new Sources(
+                tenant, known, parts, List.of(), blocks, view.missing(), Optional.of(view));
     }
 
-    /** Partitions of the span log to ask for what is in none of the blocks. */
-    public List<Scope.Partitions> partitions() {
-        return places.partitions();
+    /** Some of the places; they are readable as long as these are open. */
+    Sources only(List<RecentPart> parts, List<Scope.Partitions> scopes, List<BlockMeta> metas) {
+        return new Sources(tenant, known, parts, scopes, metas, missingRecent, Optional.empty());
     }
 
-    /** Live blocks in object storage that count. */
-    public List<BlockMeta> blocks() {
-        return places.blocks();
+    /** Some recent parts, and all that the live-stores have, stored or not. */
+    Sources onlyRecent(List<RecentPart> parts) {
+        List<Scope.Partitions> all =
+                partitions.stream().map(Scope.Partitions::withStoredSpans).toList();
+        return only(parts, all, List.of());
     }
 
     /**
@@ -111,9 +144,7 @@ public final class Sources implements AutoCloseable {
      * recent data nobody can ask for.
      */
     public List<String> missing() {
-        List<String> missing = new ArrayList<>(known.missing());
-        missing.addAll(places.missing());
-        return missing;
+        return Stream.concat(known.missing().stream(), missingRecent.stream()).toList();
     }
 
     /** When the recent data here was looked at; the latest of all times if it is elsewhere. */
@@ -134,14 +165,8 @@ public final class Sources implements AutoCloseable {
         RecentView.Arrivals here =
                 view.map(v -> v.since(earlier))
                         .orElseGet(() -> new RecentView.Arrivals(List.of(), id -> true));
-        return new Arrivals(
-                new Sources(tenant, known, places.onlyRecent(here.parts()), Optional.empty()),
-                here.traces());
-    }
-
-    /** Whether nothing is known to be wrong with the list of blocks. */
-    boolean isListComplete() {
-        return known.missing().isEmpty();
+        List<RecentPart> parts = recent.stream().filter(here.parts()::contains).toList();
+        return new Arrivals(onlyRecent(parts), here.traces());
     }
 
     /** All that was listed, compacted blocks included. */

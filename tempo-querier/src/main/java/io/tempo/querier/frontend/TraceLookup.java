@@ -373,7 +373,8 @@ public final class TraceLookup {
         Instant oldest = clock.instant().minus(compactedBlocksReadable);
         TenantBlocks listed = sources.listed();
         // A block whose successor is lost can have traces that were redacted since.
-        List<CompactedBlock> compacted = sources.isListComplete() ? listed.compacted() : List.of();
+        List<CompactedBlock> compacted =
+                sources.known().missing().isEmpty() ? listed.compacted() : List.of();
         for (CompactedBlock block : compacted) {
             UUID id = block.meta().blockId();
             if (block.compactedTime().isAfter(oldest) && !listed.isReplaced(id)) {

@@ -4,21 +4,18 @@ import static java.time.temporal.ChronoUnit.NANOS;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.peers.Member;
-import io.tempo.core.peers.Roster;
-import io.tempo.core.recent.BlockPart;
-import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
-import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.StoredSections;
+
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,18 +24,10 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Where recent data of one tenant lies, and which stored blocks are to be read beside it.
- *
- * @param parts in this process; readable until they are let go
- * @param partitions of the span log that are to be asked, without what is in {@code blocks}
- * @param blocks live blocks in object storage that have what is in none of the above
- * @param missing what is wrong if there is more recent data than this
+ * The scopes of jobs on recent data in other processes. Each names the stored blocks of a list, so
+ * that the spans in these are left out. Thread-safe.
  */
-record RecentPlaces(
-        List<RecentPart> parts,
-        List<Scope.Partitions> partitions,
-        List<BlockMeta> blocks,
-        List<String> missing) {
+final class PartitionScopes {
 
     /** Of one job. If it is split, so many results may have to wait to be merged. */
     private static final int MOST_PARTITIONS = 32;
@@ -60,66 +49,23 @@ record RecentPlaces(
     private static final Cache<TenantBlocks, StoredBlocks> STORED_LATELY =
             Caffeine.newBuilder().weakKeys().build();
 
-    /** What a view has, and the blocks that it does not have. */
-    static RecentPlaces of(RecentView view, TenantBlocks listed) {
-        Set<UUID> live = new HashSet<>();
-        for (BlockMeta meta : listed.live()) {
-            live.add(meta.blockId());
-        }
-        List<RecentPart> parts = new ArrayList<>();
-        for (RecentPart part : view.parts()) {
-            if (!RecentView.isRepeated(part, live::contains, listed::isReplaced)) {
-                parts.add(part);
-            }
-        }
-        List<BlockMeta> blocks = new ArrayList<>();
-        Set<UUID> here = view.blockIds();
-        for (BlockMeta meta : listed.live()) {
-            if (!here.contains(meta.blockId())) {
-                blocks.add(meta);
-            }
-        }
-        return new RecentPlaces(parts, List.of(), blocks, view.missing());
-    }
+    private PartitionScopes() {}
 
-    /**
-     * Whether spans that were in memory when a view was opened are also in a merged block of the
-     * list by now, so that another view is needed.
-     */
-    static boolean isOvertaken(RecentView view, TenantBlocks listed) {
-        Set<UUID> inMemory = new HashSet<>(view.blockIds());
-        for (RecentPart part : view.parts()) {
-            if (part instanceof BlockPart) {
-                inMemory.remove(part.blockId());
-            }
-        }
-        return inMemory.stream().anyMatch(listed::isReplaced);
-    }
-
-    /** All blocks, and of the partitions what is not in them. */
-    static RecentPlaces of(PartitionOwnership owners, TenantBlocks listed, Instant now) {
+    /** Of the partitions of the span log, what is not in the listed blocks. */
+    static List<Scope.Partitions> of(PartitionOwnership owners, TenantBlocks listed, Instant now) {
         StoredBlocks stored = storedSections(listed, now.minus(RecentPartitions.KEPT_AT_MOST));
-        return new RecentPlaces(
-                List.of(),
-                owners.groups(MOST_PARTITIONS).stream()
-                        .map(group -> new Scope.Partitions(group, stored))
-                        .toList(),
-                listed.live(),
-                List.of());
+        return owners.groups(MOST_PARTITIONS).stream()
+                .map(group -> new Scope.Partitions(group, stored))
+                .toList();
     }
 
-    /** All blocks, and of each instance's recent data what is not in them. */
-    static RecentPlaces of(Roster roster, TenantBlocks listed, Instant now) {
-        List<Scope.Partitions> partitions = new ArrayList<>();
-        for (Member peer : roster.members()) {
-            StoredBlocks stored =
-                    peer.isOld()
-                            ? stored(listed, now.minus(RecentPartitions.KEPT_AT_MOST))
-                            : storedLately(listed, now.minus(NAMED_TO_PEERS));
-            partitions.add(new Scope.Partitions(peer, stored));
-        }
-        return new RecentPlaces(
-                List.of(), partitions, listed.live(), roster.doubt().stream().toList());
+    /** Of an instance's recent data, what is not in the listed blocks. */
+    static Scope.Partitions of(Member peer, TenantBlocks listed, Instant now) {
+        StoredBlocks stored =
+                peer.isOld()
+                        ? stored(listed, now.minus(RecentPartitions.KEPT_AT_MOST))
+                        : storedLately(listed, now.minus(NAMED_TO_PEERS));
+        return new Scope.Partitions(peer, stored);
     }
 
     private static StoredBlocks storedSections(TenantBlocks listed, Instant oldest) {
@@ -141,32 +87,12 @@ record RecentPlaces(
         StoredBlocks named =
                 STORED_LATELY.get(
                         listed,
-                        _ ->
-                                collectStored(listed, oldest)
-                                        .since(sinceNanos, block -> false));
+                        _ -> collectStored(listed, oldest).since(sinceNanos, block -> false));
         return named.since(named.sinceNanos(), block -> isStored(listed, block));
     }
 
     private static boolean isStored(TenantBlocks listed, UUID block) {
         return listed.isLive(block) || listed.isReplaced(block) || listed.isCompacted(block);
-    }
-
-    /** The places of recent data alone: some of the parts, and all that the partitions have. */
-    RecentPlaces onlyRecent(List<RecentPart> some) {
-        return new RecentPlaces(
-                parts.stream().filter(some::contains).toList(),
-                partitions.stream().map(Scope.Partitions::withStoredSpans).toList(),
-                List.of(),
-                missing);
-    }
-
-    /** All blocks, while nobody knows what else there is. */
-    static RecentPlaces unknown(TenantBlocks listed) {
-        return new RecentPlaces(
-                List.of(),
-                List.of(),
-                listed.live(),
-                List.of("recent data: the Kafka partitions are not known yet"));
     }
 
     /**
