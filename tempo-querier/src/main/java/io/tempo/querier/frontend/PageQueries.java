@@ -236,7 +236,7 @@ public final class PageQueries {
 
     /** The traces that match, in the order of the search. */
     public List<TraceMatch> search(SearchTask task) throws InterruptedException {
-        return new SearchRun(session, lookup, task, SearchPage.FIRST, PartialAnswers.unwanted())
+        return new SearchRun(session, task, SearchPage.FIRST, PartialAnswers.unwanted())
                 .run(false)
                 .traces();
     }

@@ -61,7 +61,7 @@ public final class QueryFrontend {
                         memory,
                         config,
                         new QueryJournal(config, metrics));
-        this.traces = new TraceLookup(queue, config, stores.compactedBlocksReadable, clock);
+        this.traces = new TraceLookup(queue, stores.compactedBlocksReadable, clock);
     }
 
     /** The traces that match, in the order of the search. */
@@ -69,7 +69,7 @@ public final class QueryFrontend {
             throws InterruptedException {
         return answer(
                 query,
-                session -> new SearchRun(session, traces, task, SearchPage.FIRST, partial).run(false));
+                session -> new SearchRun(session, task, SearchPage.FIRST, partial).run(false));
     }
 
     /** Likewise, one page of them, and where the next one begins. */
@@ -79,7 +79,7 @@ public final class QueryFrontend {
             SearchPage page,
             PartialAnswers<SearchAnswer> partial)
             throws InterruptedException {
-        return answer(query, session -> new SearchRun(session, traces, task, page, partial).run(true));
+        return answer(query, session -> new SearchRun(session, task, page, partial).run(true));
     }
 
     /** Makes the answer of a page, whose queries all see the data as it was at one moment. */

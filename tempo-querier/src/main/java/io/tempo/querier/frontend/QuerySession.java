@@ -255,7 +255,8 @@ final class QuerySession implements AutoCloseable {
      * @param concurrency jobs at a time
      * @param progressed as for {@link QueryRun#await}
      */
-    void run(List<PlannedJob> jobs, Merger merger, int concurrency, Consumer<QueryRun> progressed)
+    private void run(
+            List<PlannedJob> jobs, Merger merger, int concurrency, Consumer<QueryRun> progressed)
             throws InterruptedException {
         CachedJobs cached = new CachedJobs(services.cache, merger, query.explanation());
         int attempts = Math.max(1, config().maxRetries());
@@ -274,11 +275,17 @@ final class QuerySession implements AutoCloseable {
         }
     }
 
-    /** Runs jobs that prepare or complete a search; {@code results} reserves what it keeps. */
+    /** Runs jobs that ask for traces by their ids, or that prepare or complete a search. */
     void runInOrder(List<PlannedJob> jobs, Merger results) throws InterruptedException {
-        if (!jobs.isEmpty()) {
-            run(jobs, results, config().search().concurrentJobs(), _ -> {});
+        if (jobs.isEmpty()) {
+            return;
         }
+        int concurrency = config().search().concurrentJobs();
+        if (jobs.getFirst().job().task() instanceof Task.OfTraces) {
+            int shards = config().traceById().concurrentShards();
+            concurrency = shards == 0 ? Integer.MAX_VALUE : shards;
+        }
+        run(jobs, results, concurrency, _ -> {});
     }
 
     private void run(QueryRun.Plan plan, CachedJobs cached, Consumer<QueryRun> progressed)

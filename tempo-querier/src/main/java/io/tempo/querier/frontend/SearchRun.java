@@ -63,7 +63,6 @@ final class SearchRun {
 
     SearchRun(
             QuerySession session,
-            TraceLookup lookup,
             SearchTask asked,
             SearchPage page,
             PartialAnswers<SearchAnswer> partial) {
@@ -71,7 +70,7 @@ final class SearchRun {
         this.asked = asked;
         this.page = page;
         this.partial = partial;
-        this.wholeTraces = new WholeTraces(session, lookup, asked, page.after());
+        this.wholeTraces = new WholeTraces(session, asked, page.after());
         this.order = asked.order();
         this.scansParts =
                 !asked.needsWholeTraces()

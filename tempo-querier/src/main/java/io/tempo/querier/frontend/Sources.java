@@ -132,6 +132,11 @@ public record Sources(
         return new Sources(tenant, known, parts, scopes, metas, missingRecent, Optional.empty());
     }
 
+    /** The same recent data beside other blocks. */
+    Sources withBlocks(List<BlockMeta> metas) {
+        return only(recent, partitions, metas);
+    }
+
     /** Some recent parts, and all that the live-stores have, stored or not. */
     Sources onlyRecent(List<RecentPart> parts) {
         List<Scope.Partitions> all =

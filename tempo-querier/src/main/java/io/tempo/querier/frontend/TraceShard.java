@@ -1,6 +1,8 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Job;
@@ -9,9 +11,12 @@ import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
 
-import java.util.Set;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
+
+import com.google.common.collect.Lists;
 
 /**
  * Places that one job asks for traces.
@@ -19,6 +24,30 @@ import java.util.stream.Stream;
  * @param name as reports name them
  */
 record TraceShard(TenantId tenant, Scope scope, String name) {
+
+    private static final int DEFAULT_BLOCKS_PER_JOB = 30;
+
+    /** Places as jobs ask them: recent parts first, then blocks as listed. */
+    static List<TraceShard> of(List<Sources> places, QueryFrontendConfig config) {
+        int configured = config.traceById().blocksPerShard();
+        int perJob = configured > 0 ? configured : DEFAULT_BLOCKS_PER_JOB;
+        List<TraceShard> shards = new ArrayList<>();
+        for (Sources sources : places) {
+            TenantId tenant = sources.tenant();
+            if (!sources.recent().isEmpty()) {
+                Scope recent = new Scope.Places(sources.recent(), List.of());
+                shards.add(new TraceShard(tenant, recent, "recent data"));
+            }
+            for (Scope.Partitions partitions : sources.partitions()) {
+                shards.add(new TraceShard(tenant, partitions, partitions.name()));
+            }
+            for (List<BlockMeta> some : Lists.partition(sources.blocks(), perJob)) {
+                Scope blocks = new Scope.Places(List.of(), some);
+                shards.add(new TraceShard(tenant, blocks, Scope.Places.name(some)));
+            }
+        }
+        return shards;
+    }
 
     /** The places that a job has asked. */
     static TraceShard of(PlannedJob planned) {
@@ -29,31 +58,18 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
         return PlannedJob.ofAnyTime(new Job(tenant, task, scope), name);
     }
 
-    /** Those that are, or are going to be, some blocks; a partition knows itself which it has. */
-    TraceShard only(Set<UUID> blocks) {
-        if (!(scope instanceof Scope.Places places)) {
-            return this;
-        }
-        return new TraceShard(
-                tenant,
-                new Scope.Places(
-                        places.recent().stream()
-                                .filter(part -> blocks.contains(part.blockId()))
-                                .toList(),
-                        places.blocks().stream()
-                                .filter(meta -> blocks.contains(meta.blockId()))
-                                .toList()),
-                name);
-    }
-
-    /** Each of the places. Partitions may have spans of any time. */
-    Stream<PlaceShare> places() {
+    /** Those that are, or are going to be, a block. Partitions may have spans of any time. */
+    Stream<PlaceShare> placesOf(UUID block) {
         if (!(scope instanceof Scope.Places places)) {
             Bounds anyTime = new Bounds(0, Long.MAX_VALUE);
             return Stream.of(new PlaceShare(tenant, scope, anyTime, TraceIds.NONE));
         }
         return Stream.concat(
-                places.recent().stream().map(part -> PlaceShare.of(tenant, part)),
-                places.blocks().stream().map(block -> PlaceShare.of(tenant, block)));
+                places.recent().stream()
+                        .filter(part -> part.blockId().equals(block))
+                        .map(part -> PlaceShare.of(tenant, part)),
+                places.blocks().stream()
+                        .filter(meta -> meta.blockId().equals(block))
+                        .map(meta -> PlaceShare.of(tenant, meta)));
     }
 }

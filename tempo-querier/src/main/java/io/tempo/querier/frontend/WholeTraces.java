@@ -2,6 +2,7 @@ package io.tempo.querier.frontend;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
@@ -12,11 +13,14 @@ import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.Place;
 import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TracePlace;
 
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -24,6 +28,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 
 /**
  * Looks up the few traces that a search has found in all places, and judges those again that have
@@ -47,19 +54,13 @@ final class WholeTraces {
     private static final long MAX_PLAUSIBLE_NANOS = TimeUnit.DAYS.toNanos(30);
 
     private final QuerySession session;
-    private final TraceLookup lookup;
     private final SearchTask task;
     private final Optional<TracePosition> earlier;
 
     /** Also finds the parts, however far away, that pages up to {@code earlier} may have had. */
-    WholeTraces(
-            QuerySession session,
-            TraceLookup lookup,
-            SearchTask task,
-            Optional<TracePosition> earlier) {
+    WholeTraces(QuerySession session, SearchTask task, Optional<TracePosition> earlier) {
         this.earlier = earlier;
         this.session = session;
-        this.lookup = lookup;
         this.task = task;
     }
 
@@ -82,11 +83,10 @@ final class WholeTraces {
         for (int from = 0; from < matches.size(); ) {
             List<TraceMatch> some = batch(matches.subList(from, matches.size()));
             from += some.size();
-            List<TraceLookup.Places> near = near(some);
+            List<Sources> near = near(some);
             Map<PlaceShare, List<TraceId>> ofBatch = new LinkedHashMap<>();
             for (var trace : split(some, near).entrySet()) {
-                List<PlaceShare> places =
-                        trace.getValue().stream().flatMap(TraceShard::places).toList();
+                Set<PlaceShare> places = trace.getValue();
                 if (places.size() > 1 || !joinsRecent) {
                     whole.put(trace.getKey(), new ArrayList<>());
                     for (PlaceShare place : places) {
@@ -127,27 +127,64 @@ final class WholeTraces {
                 : matches.subList(0, Math.min(matches.size(), BATCH));
     }
 
-    private Map<TraceId, List<TraceShard>> split(List<TraceMatch> matches, List<TraceLookup.Places> all)
+    /** The places of those traces that have more than one part. */
+    private Map<TraceId, Set<PlaceShare>> split(List<TraceMatch> matches, List<Sources> near)
             throws InterruptedException {
         List<TraceId> ids = matches.stream().map(TraceMatch::traceId).toList();
-        List<TraceLookup.Places> near = all;
-        int nearBlocks = blocks(near);
-        if (task.usesIndex() && mayBeSplit(near)) {
-            near = lookup.narrowed(session, ids, near);
-        }
-        if (!mayBeSplit(near)) {
+        List<Sources> left = task.usesIndex() && mayBeSplit(near) ? narrowed(ids, near) : near;
+        if (!mayBeSplit(left)) {
             return Map.of();
         }
         // Asking the one block that the needles have left takes several reads, recent data none.
-        if (nearBlocks > 1 && blocks(near) == 1 && !lookup.isRecent(session, ids, near)) {
-            return Map.of();
+        if (blocks(near) > 1 && blocks(left) == 1) {
+            List<Sources> recent = left.stream().map(some -> some.withBlocks(List.of())).toList();
+            if (placesOf(ids, recent, 1).isEmpty()) {
+                return Map.of();
+            }
         }
-        return lookup.split(session, ids, near);
+        return placesOf(ids, left, 2);
+    }
+
+    /**
+     * Places without the blocks whose needles have none of some traces, if asking them takes fewer
+     * reads than the blocks' bloom filters: one for each trace and day.
+     */
+    private List<Sources> narrowed(List<TraceId> ids, List<Sources> places)
+            throws InterruptedException {
+        List<Sources> narrowed = new ArrayList<>();
+        for (Sources some : places) {
+            long days = some.blocks().stream().map(IndexStore::dayOf).distinct().count();
+            narrowed.add(
+                    days * ids.size() <= some.blocks().size() + 1
+                            ? some.withBlocks(session.selector().withTraces(some.blocks(), ids))
+                            : some);
+        }
+        return narrowed;
+    }
+
+    /** Asks places for traces; leaves out those of which they have fewer parts than wanted. */
+    private Map<TraceId, Set<PlaceShare>> placesOf(
+            List<TraceId> ids, List<Sources> asked, int leastParts) throws InterruptedException {
+        Map<TraceId, Set<PlaceShare>> places = new LinkedHashMap<>();
+        // Several parts that a live-store has may be going to be one block.
+        Multiset<TraceId> parts = HashMultiset.create();
+        Task.FindTraces find = new Task.FindTraces(ids);
+        List<TraceShard> shards = TraceShard.of(asked, session.config());
+        session.runInOrder(
+                shards.stream().map(shard -> shard.job(find)).toList(),
+                (job, result) -> {
+                    for (TracePlace part : find.answerOf(result).places()) {
+                        parts.add(part.id());
+                        places.computeIfAbsent(part.id(), _ -> new LinkedHashSet<>())
+                                .addAll(TraceShard.of(job).placesOf(part.block()).toList());
+                    }
+                });
+        places.keySet().removeIf(id -> parts.count(id) < leastParts);
+        return places;
     }
 
     /** The parts that were found in the near places, and those that follow from them. */
-    private List<PlaceShare> withChains(
-            Map<PlaceShare, List<TraceId>> found, List<TraceLookup.Places> near)
+    private List<PlaceShare> withChains(Map<PlaceShare, List<TraceId>> found, List<Sources> near)
             throws InterruptedException {
         List<PlaceShare> parts = new ArrayList<>();
         found.forEach((place, ids) -> parts.add(place.with(TraceIds.of(ids))));
@@ -166,25 +203,26 @@ final class WholeTraces {
         return PlaceShare.of(new TenantId(block.tenantId()), block);
     }
 
-    private static boolean mayBeSplit(List<TraceLookup.Places> places) {
-        return places.stream().mapToLong(TraceLookup.Places::mostParts).sum() > 1;
+    /** A live-store may have any number of parts of a trace, each other place one. */
+    private static boolean mayBeSplit(List<Sources> places) {
+        int recent = places.stream().mapToInt(each -> each.recent().size()).sum();
+        return recent + blocks(places) > 1
+                || places.stream().anyMatch(each -> !each.partitions().isEmpty());
     }
 
-    private static int blocks(List<TraceLookup.Places> places) {
+    private static int blocks(List<Sources> places) {
         return places.stream().mapToInt(each -> each.blocks().size()).sum();
     }
 
-    private List<TraceLookup.Places> near(List<TraceMatch> matches) {
+    private List<Sources> near(List<TraceMatch> matches) {
         List<Bounds> times = timesOf(matches);
-        List<TraceLookup.Places> near = new ArrayList<>();
+        List<Sources> near = new ArrayList<>();
         for (Sources sources : session.sources()) {
             List<BlockMeta> blocks =
                     sources.blocks().stream()
                             .filter(meta -> isNear(meta, times) || isCovered(meta))
                             .toList();
-            near.add(
-                    new TraceLookup.Places(
-                            sources, sources.recent(), sources.partitions(), blocks));
+            near.add(sources.withBlocks(blocks));
         }
         return near;
     }
