@@ -108,7 +108,7 @@ final class TraceRun {
 
     void visit(RecentPart part) {
         switch (part.readable()) {
-            case LivePart live -> look((id, wanted) -> find(live, id, wanted));
+            case LivePart live -> look(live.blockId(), live::contains, live::find);
             case BlockPart block -> visit(block.store(), block.meta());
         }
     }
@@ -142,10 +142,9 @@ final class TraceRun {
     private void read(BlockStore store, BlockMeta meta) {
         // The bloom filter alone says no for most blocks, and needs no footer.
         look(
-                (id, wanted) ->
-                        store.mayContain(meta, id)
-                                ? find(store.open(meta), id, wanted)
-                                : Optional.empty());
+                meta.blockId(),
+                id -> store.mayContain(meta, id) && store.open(meta).contains(id),
+                id -> store.mayContain(meta, id) ? spans(store.open(meta), id) : null);
     }
 
     private JobResult result() {
@@ -166,46 +165,28 @@ final class TraceRun {
                 unreadable.work(new SearchStats(), 0, began));
     }
 
-    /**
-     * What a place has of a trace.
-     *
-     * @param spans null if they were not asked for
-     */
-    private record Part(UUID block, SpanColumns spans) {}
-
-    /** How much of a trace is asked for. */
-    private enum Wanted {
-        NOTHING,
-        /** As {@link BlockReader#findBareTrace}. */
-        BARE_SPANS,
-        SPANS
-    }
-
-    /** Asks a place for a trace. */
+    /** Asks a place about a trace. */
     @FunctionalInterface
-    private interface Look {
-        Optional<Part> at(TraceId id, Wanted wanted) throws IOException;
+    private interface Look<T> {
+        T at(TraceId id) throws IOException;
     }
 
-    private void look(Look look) {
+    /** Asks one place, whose {@code part} is null for a trace that it does not have. */
+    private void look(UUID block, Look<Boolean> contains, Look<SpanColumns> part) {
         try {
             job.begin(Purpose.LOOKUP, 0);
             switch (task) {
                 case Task.FindTraces find -> {
                     for (TraceId id : find.ids()) {
-                        look.at(id, Wanted.NOTHING)
-                                .ifPresent(part -> places.add(new TracePlace(id, part.block)));
+                        if (contains.at(id)) {
+                            places.add(new TracePlace(id, block));
+                        }
                     }
                 }
                 case Task.ReadTrace read ->
-                        look.at(read.id(), Wanted.SPANS)
-                                .ifPresent(part -> add(part, read));
-                case Task.ReadOutline read -> {
-                    // A filter may ask for any attribute.
-                    boolean isBare = read.filter() == SpanFilter.ALL;
-                    look.at(read.id(), isBare ? Wanted.BARE_SPANS : Wanted.SPANS)
-                            .ifPresent(part -> outline(part, read.filter()));
-                }
+                        Optional.ofNullable(part.at(read.id())).ifPresent(own -> add(own, read));
+                case Task.ReadOutline read ->
+                        Optional.ofNullable(part.at(read.id())).ifPresent(own -> add(own, read));
             }
             job.hold(Answer.Spans.memoryBytes(spans.bytes()) + outline.memoryBytes());
         } catch (IOException | UncheckedIOException e) {
@@ -215,48 +196,32 @@ final class TraceRun {
         }
     }
 
-    private void add(Part part, Task.ReadTrace read) {
+    private void add(SpanColumns part, Task.ReadTrace read) {
         SpanFilter filter = read.filter();
-        TraceLayout layout = TraceLayout.of(part.spans);
+        TraceLayout layout = TraceLayout.of(part);
         int[] wanted = Arrays.copyOf(layout.spans, layout.spanCount);
         if (filter != SpanFilter.ALL) {
-            BitSet matches = filter.matches(part.spans, job::isCancelled);
+            BitSet matches = filter.matches(part, job::isCancelled);
             wanted = Arrays.stream(wanted).filter(matches::get).toArray();
             isFiltered |= wanted.length < layout.spanCount;
         }
-        SpanPage page = SpanPage.of(part.spans, wanted, read.begin(), next(), maxBytes(read));
+        SpanPage page = SpanPage.of(part, wanted, read.begin(), next(), maxBytes(read));
         page.next().ifPresent(skipped::add);
         wanted = page.spans();
         if (wanted.length > 0) {
-            spans.add(TraceEncoder.toTrace(part.spans, wanted, 0, wanted.length));
+            spans.add(TraceEncoder.toTrace(part, wanted, 0, wanted.length));
         }
     }
 
-    private void outline(Part part, SpanFilter filter) {
-        outline.add(part.spans, filter.matches(part.spans, job::isCancelled));
-    }
-
-    private static Optional<Part> find(LivePart live, TraceId id, Wanted wanted) {
-        SpanColumns spans = wanted == Wanted.NOTHING ? null : live.find(id);
-        return (wanted == Wanted.NOTHING ? live.contains(id) : spans != null)
-                ? Optional.of(new Part(live.blockId(), spans))
-                : Optional.empty();
-    }
-
-    private Optional<Part> find(BlockReader reader, TraceId id, Wanted wanted)
-            throws IOException {
-        SpanColumns spans =
-                switch (wanted) {
-                    case NOTHING -> null;
-                    case BARE_SPANS -> reader.findBareTrace(id, job);
-                    case SPANS -> spans(reader, id);
-                };
-        return (wanted == Wanted.NOTHING ? reader.contains(id) : spans != null)
-                ? Optional.of(new Part(reader.meta().blockId(), spans))
-                : Optional.empty();
+    private void add(SpanColumns part, Task.ReadOutline read) {
+        outline.add(part, read.filter().matches(part, job::isCancelled));
     }
 
     private SpanColumns spans(BlockReader reader, TraceId id) throws IOException {
+        // An outline needs attributes only for a filter, which may ask for any.
+        if (task instanceof Task.ReadOutline read && read.filter() == SpanFilter.ALL) {
+            return reader.findBareTrace(id, job);
+        }
         SpanColumns found = decoded.get(reader.meta(), id);
         if (found == null) {
             found = reader.findTrace(id, job);
