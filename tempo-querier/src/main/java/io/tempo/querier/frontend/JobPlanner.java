@@ -33,12 +33,10 @@ final class JobPlanner {
     private static final long SMALL_JOB_BYTES = 1 << 20;
 
     private final Task.OfTables<?> task;
-    private final Predicate<BlockMeta> scanned;
     private final KnownJobs known;
     private final long targetBytes;
-    private final int slots;
-    private int mostRowGroups;
-    private int mostSmallBlocks;
+    private final int mostRowGroups;
+    private final int mostSmallBlocks;
     private final List<PlannedJob> jobs = new ArrayList<>();
 
     /** Tells which blocks have shared a job before, as {@link ResultCache#blocksOfResult}. */
@@ -48,16 +46,12 @@ final class JobPlanner {
     }
 
     private JobPlanner(
-            Task.OfTables<?> task,
-            Predicate<BlockMeta> scanned,
-            KnownJobs known,
-            long targetBytes,
-            int slots) {
+            Task.OfTables<?> task, KnownJobs known, long targetBytes, int rowGroups, int slots) {
         this.known = known;
         this.task = task;
-        this.scanned = scanned;
         this.targetBytes = targetBytes;
-        this.slots = slots;
+        this.mostRowGroups = Math.max(1, rowGroups / (slots * JOBS_PER_SLOT));
+        this.mostSmallBlocks = Math.ceilDiv(rowGroups, slots);
     }
 
     /**
@@ -79,32 +73,22 @@ final class JobPlanner {
             KnownJobs known,
             long targetBytes,
             int slots) {
-        JobPlanner planner = new JobPlanner(task, scanned, known, targetBytes, Math.max(1, slots));
-        int rowGroups = 0;
-        for (Sources s : sources) {
-            rowGroups += planner.rowGroups(s);
-        }
-        planner.mostRowGroups = Math.max(1, rowGroups / (planner.slots * JOBS_PER_SLOT));
-        planner.mostSmallBlocks = Math.ceilDiv(rowGroups, planner.slots);
-        for (Sources s : sources) {
-            planner.add(s);
+        Predicate<BlockMeta> needsJob =
+                meta -> meta.overlaps(task.startNanos(), task.endNanos()) && scanned.test(meta);
+        int rowGroups =
+                sources.stream()
+                        .flatMap(each -> each.blocks().stream())
+                        .filter(needsJob)
+                        .mapToInt(JobPlanner::listedRowGroups)
+                        .sum();
+        JobPlanner planner =
+                new JobPlanner(task, known, targetBytes, rowGroups, Math.max(1, slots));
+        for (Sources each : sources) {
+            planner.addRecent(each);
+            planner.addStored(each.tenant(), each.blocks().stream().filter(needsJob).toList());
         }
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
         return planner.jobs;
-    }
-
-    private int rowGroups(Sources sources) {
-        int count = 0;
-        for (BlockMeta meta : sources.blocks()) {
-            if (needsJob(meta)) {
-                count += listedRowGroups(meta);
-            }
-        }
-        return count;
-    }
-
-    private boolean needsJob(BlockMeta meta) {
-        return meta.overlaps(task.startNanos(), task.endNanos()) && scanned.test(meta);
     }
 
     /** Row groups by the meta alone, so that planning reads no footers. */
@@ -112,25 +96,31 @@ final class JobPlanner {
         return Math.clamp(meta.totalRecords(), 1, MAX_ROW_GROUPS);
     }
 
-    private void add(Sources sources) {
+    private void addRecent(Sources sources) {
         TenantId tenant = sources.tenant();
         for (RecentPart part : sources.recent()) {
             if (part.startNanos() > task.endNanos() || part.endNanos() < task.startNanos()) {
                 continue;
             }
             switch (part) {
-   case LivePart live -> add(tenant, live);
-   case BlockPart block -> add(tenant, block.meta(), block.rowGroupCount(), (from, to) -> new Scope.LocalBlock(block, from, to)); }
+                case LivePart live -> add(tenant, live);
+                case BlockPart block ->
+                        add(
+                                tenant,
+                                block.meta(),
+                                block.rowGroupCount(),
+                                (from, to) -> new Scope.LocalBlock(block, from, to));
+            }
         }
         for (Scope.Partitions partitions : sources.partitions()) {
             // Whatever the window is: spans may come late, so nobody but a live-store knows.
             jobs.add(PlannedJob.of(partitions, tenant, task));
         }
+    }
+
+    private void addStored(TenantId tenant, List<BlockMeta> blocks) {
         List<BlockMeta> whole = new ArrayList<>();
-        for (BlockMeta meta : sources.blocks()) {
-            if (!needsJob(meta)) {
-                continue;
-            }
+        for (BlockMeta meta : blocks) {
             if (listedRowGroups(meta) == 1) {
                 whole.add(meta);
             } else {
@@ -145,49 +135,37 @@ final class JobPlanner {
     }
 
     private void add(TenantId tenant, LivePart live) {
-   Job job = new Job(tenant, task, new Scope.Live(live));
-   String place = live.blockId().toString();
-   jobs.add(new PlannedJob(job, place, 0, live.startNanos(), live.endNanos(), 0));
- }
+        Job job = new Job(tenant, task, new Scope.Live(live));
+        String place = live.blockId().toString();
+        jobs.add(new PlannedJob(job, place, 0, live.startNanos(), live.endNanos(), 0));
+    }
 
- /** Jobs on blocks that are not cut. Those that share one are neighbours in time. */
+    /** Jobs on blocks that are not cut. Those that share one are neighbours in time. */
     private void addWhole(TenantId tenant, List<BlockMeta> blocks) {
         blocks.sort(
                 Comparator.comparingLong(BlockMeta::endNanos)
                         .reversed()
                         .thenComparing(BlockMeta::blockId));
-        int from = 0;
-        int to = 0;
-        while (to < blocks.size()) {
-            int cached = known.blocksOfResult(tenant, task, blocks.subList(to, blocks.size()));
-            if (cached == 0) {
-                to++;
-                continue;
-            }
-            addGroups(tenant, blocks.subList(from, to));
-            from = to + cached;
-            List<BlockMeta> group = blocks.subList(to, from);
-            jobs.add(jobOn(tenant, group, group.stream().mapToLong(BlockMeta::size).sum()));
-            to = from;
+        for (int from = 0; from < blocks.size(); ) {
+            List<BlockMeta> rest = blocks.subList(from, blocks.size());
+            int cached = known.blocksOfResult(tenant, task, rest);
+            int count = cached > 0 ? cached : groupSize(tenant, rest);
+            jobs.add(jobOn(tenant, rest.subList(0, count)));
+            from += count;
         }
-        addGroups(tenant, blocks.subList(from, to));
     }
 
-    private void addGroups(TenantId tenant, List<BlockMeta> blocks) {
-        int from = 0;
-        long bytes = 0;
-        for (int to = 0; to < blocks.size(); to++) {
-            long more = blocks.get(to).size();
-            if (to > from && !fits(to + 1 - from, bytes + more)) {
-                jobs.add(jobOn(tenant, blocks.subList(from, to), bytes));
-                from = to;
-                bytes = 0;
+    /** How many of the first blocks fit in a job. It ends before those with a known result. */
+    private int groupSize(TenantId tenant, List<BlockMeta> blocks) {
+        long bytes = blocks.getFirst().size();
+        for (int count = 1; count < blocks.size(); count++) {
+            bytes += blocks.get(count).size();
+            List<BlockMeta> rest = blocks.subList(count, blocks.size());
+            if (!fits(count + 1, bytes) || known.blocksOfResult(tenant, task, rest) > 0) {
+                return count;
             }
-            bytes += more;
         }
-        if (from < blocks.size()) {
-            jobs.add(jobOn(tenant, blocks.subList(from, blocks.size()), bytes));
-        }
+        return blocks.size();
     }
 
     private boolean fits(int blocks, long bytes) {
@@ -195,21 +173,18 @@ final class JobPlanner {
                 && blocks <= (bytes <= SMALL_JOB_BYTES ? mostSmallBlocks : mostRowGroups);
     }
 
-    private PlannedJob jobOn(TenantId tenant, List<BlockMeta> blocks, long bytes) {
-        BlockMeta newest = blocks.getFirst();
-        if (blocks.size() == 1) { return PlannedJob.of(new Job(tenant, task, new Scope.StoredBlock(newest, 0, 1)), 0, bytes); }
- long start = Long.MAX_VALUE;
-        long end = Long.MIN_VALUE;
-        for (BlockMeta meta : blocks) {
-            start = Math.min(start, meta.startNanos());
-            end = Math.max(end, meta.startsByNanos());
+    private PlannedJob jobOn(TenantId tenant, List<BlockMeta> blocks) {
+        long bytes = blocks.stream().mapToLong(BlockMeta::size).sum();
+        if (blocks.size() == 1) {
+            Scope block = new Scope.StoredBlock(blocks.getFirst(), 0, 1);
+            return PlannedJob.of(new Job(tenant, task, block), 0, bytes);
         }
         return new PlannedJob(
                 new Job(tenant, task, new Scope.Places(List.of(), blocks)),
                 Scope.Places.name(blocks),
                 0,
-                start,
-                end,
+                blocks.stream().mapToLong(BlockMeta::startNanos).min().orElseThrow(),
+                blocks.stream().mapToLong(BlockMeta::startsByNanos).max().orElseThrow(),
                 bytes);
     }
 
@@ -223,7 +198,7 @@ final class JobPlanner {
         for (int from = 0; from < rowGroups; from += step) {
             int to = Math.min(rowGroups, from + step);
             Job job = new Job(tenant, task, scope.of(from, to));
-jobs.add(PlannedJob.of(job, from, bytesPerRowGroup * (to - from)));
+            jobs.add(PlannedJob.of(job, from, bytesPerRowGroup * (to - from)));
         }
     }
 }
