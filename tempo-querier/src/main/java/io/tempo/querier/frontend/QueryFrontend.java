@@ -136,9 +136,7 @@ public final class QueryFrontend {
 
     private <T> T answer(QueryContext query, QuerySession.Answering<T> answering)
             throws InterruptedException {
-        try (QuerySession session = QuerySession.open(query, services)) {
-            return session.answer(answering);
-        }
+        return QuerySession.answer(query, services, answering);
     }
 
     /** The encoded size of the largest trace that one answer can hold. */

@@ -88,23 +88,6 @@ final class QuerySession implements AutoCloseable {
         this.indexReads = new IndexReads(account, maxBytes / 2, query::check);
     }
 
-    /**
-     * Opens the data of a query's tenants.
-     *
-     * @throws QueueFullException if the tenant has too many queries already
-     */
-    static QuerySession open(QueryContext query, Services services) {
-        QuerySession session = new QuerySession(query, services);
-        try {
-            session.openSources();
-            return session;
-        } catch (RuntimeException e) {
-            session.failure = e;
-            session.close();
-            throw e;
-        }
-    }
-
     private void openSources() {
         for (TenantId tenant : query.tenants()) {
             sources.add(opener.open(tenant));
@@ -121,10 +104,20 @@ final class QuerySession implements AutoCloseable {
     /**
      * Answers the query. If blocks are deleted before they are read, all is found anew in what
      * there is then.
+     *
+     * @throws QueueFullException if the tenant has too many queries already
      */
-    <T> T answer(Answering<T> answering) throws InterruptedException {
+    static <T> T answer(QueryContext query, Services services, Answering<T> answering)
+            throws InterruptedException {
+        try (QuerySession session = new QuerySession(query, services)) {
+            return session.answer(answering);
+        }
+    }
+
+    private <T> T answer(Answering<T> answering) throws InterruptedException {
         while (true) {
             try {
+                openSources();
                 return answering.answer(this);
             } catch (BlocksGoneException e) {
                 beginAnew(e.blocks());
@@ -144,7 +137,6 @@ final class QuerySession implements AutoCloseable {
         for (TenantId tenant : query.tenants()) {
             notDeleted.addAll(opener.lookFor(tenant, gone));
         }
-        openSources();
     }
 
     /** Whether the answer has to do without a block that lacks objects. */
