@@ -14,13 +14,6 @@ public final class Figures {
 
     private Figures() {}
 
-    /** The quantile by nearest rank, the lower of two; 0 of no values. */
-    static double quantile(double[] values, double q) {
-        double[] sorted = values.clone();
-        Arrays.sort(sorted);
-        return sorted.length == 0 ? 0 : sorted[(int) Math.ceil(q * (sorted.length - 1) - 0.5)];
-    }
-
     /** The quantile of a figure among all requests that some traces stand for; 0 of none. */
     static double quantile(
             Collection<WeightedTrace> traces, ToDoubleFunction<WeightedTrace> figure, double q) {
@@ -43,8 +36,11 @@ public final class Figures {
         return 0;
     }
 
+    /** The lower of two; 0 of no values. */
     static double median(double[] values) {
-        return quantile(values, 0.5);
+        double[] sorted = values.clone();
+        Arrays.sort(sorted);
+        return sorted.length == 0 ? 0 : sorted[(sorted.length - 1) / 2];
     }
 
     static double mean(double[] values) {
