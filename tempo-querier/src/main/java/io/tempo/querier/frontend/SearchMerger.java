@@ -93,13 +93,10 @@ final class SearchMerger implements Merger {
                 () -> (double) Math.max(top.size(), deferred.size()) / task.limits().traces());
     }
 
-    /** As {@link DeferredMatches#reads}; {@link #mergeDeferred} takes their results. */
-    List<PlannedJob> deferredReads() {
-        return deferred.reads();
-    }
-
-    void mergeDeferred(JobResult result) {
-        task.answerOf(result).traces().forEach(top::add);
+    /** After the scans, reads those of the {@link DeferredMatches} that come first. */
+    void readDeferred(QuerySession session) throws InterruptedException {
+        session.runInOrder(
+                deferred.reads(), (_, result) -> task.answerOf(result).traces().forEach(top::add));
     }
 
     /** The moment up to which the search has seen all spans that arrived. */

@@ -96,7 +96,7 @@ final class SearchRun {
                             order, task.limits().traces(), answer::thresholdNanos, Long.MAX_VALUE);
             SearchMerger merger = new SearchMerger(task, round, session.sources());
             scan(task, merger, extra == 0 ? round : answer);
-            session.runInOrder(merger.deferredReads(), (_, result) -> merger.mergeDeferred(result));
+            merger.readDeferred(session);
             moment = Math.min(moment, merger.moment());
             List<TopTraces.Kept> found = round.kept();
             add(found, merger);

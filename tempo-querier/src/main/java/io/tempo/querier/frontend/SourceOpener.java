@@ -47,9 +47,6 @@ final class SourceOpener {
      * @return the blocks that appear not to be deleted, and so stay in the block list
      */
     Set<UUID> lookFor(TenantId tenant, Set<UUID> gone) {
-        if (gone.isEmpty()) {
-            return gone;
-        }
         boolean known = true;
         try {
             blocks.refresh(tenant, gone);
