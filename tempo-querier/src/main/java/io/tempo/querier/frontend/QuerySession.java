@@ -17,7 +17,6 @@ import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.index.IndexReads;
 import io.tempo.querier.job.CensusTask;
-import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
@@ -31,7 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -90,23 +88,6 @@ final class QuerySession implements AutoCloseable {
         this.indexReads = new IndexReads(account, maxBytes / 2, query::check);
     }
 
-    /**
-     * Opens the data of a query's tenants.
-     *
-     * @throws QueueFullException if the tenant has too many queries already
-     */
-    static QuerySession open(QueryContext query, Services services) {
-        QuerySession session = new QuerySession(query, services);
-        try {
-            session.openSources();
-            return session;
-        } catch (RuntimeException e) {
-            session.failure = e;
-            session.close();
-            throw e;
-        }
-    }
-
     private void openSources() {
         for (TenantId tenant : query.tenants()) {
             sources.add(opener.open(tenant));
@@ -123,10 +104,20 @@ final class QuerySession implements AutoCloseable {
     /**
      * Answers the query. If blocks are deleted before they are read, all is found anew in what
      * there is then.
+     *
+     * @throws QueueFullException if the tenant has too many queries already
      */
-    <T> T answer(Answering<T> answering) throws InterruptedException {
+    static <T> T answer(QueryContext query, Services services, Answering<T> answering)
+            throws InterruptedException {
+        try (QuerySession session = new QuerySession(query, services)) {
+            return session.answer(answering);
+        }
+    }
+
+    private <T> T answer(Answering<T> answering) throws InterruptedException {
         while (true) {
             try {
+                openSources();
                 return answering.answer(this);
             } catch (BlocksGoneException e) {
                 beginAnew(e.blocks());
@@ -146,7 +137,6 @@ final class QuerySession implements AutoCloseable {
         for (TenantId tenant : query.tenants()) {
             notDeleted.addAll(opener.lookFor(tenant, gone));
         }
-        openSources();
     }
 
     /** Whether the answer has to do without a block that lacks objects. */
@@ -257,7 +247,8 @@ final class QuerySession implements AutoCloseable {
      * @param concurrency jobs at a time
      * @param progressed as for {@link QueryRun#await}
      */
-    void run(List<PlannedJob> jobs, Merger merger, int concurrency, Consumer<QueryRun> progressed)
+    private void run(
+            List<PlannedJob> jobs, Merger merger, int concurrency, Consumer<QueryRun> progressed)
             throws InterruptedException {
         CachedJobs cached = new CachedJobs(services.cache, merger, query.explanation());
         int attempts = Math.max(1, config().maxRetries());
@@ -276,12 +267,17 @@ final class QuerySession implements AutoCloseable {
         }
     }
 
-    /** Runs jobs that prepare or complete a search; {@code results} reserves what it keeps. */
-    void runInOrder(List<PlannedJob> jobs, BiConsumer<PlannedJob, JobResult> results)
-            throws InterruptedException {
-        if (!jobs.isEmpty()) {
-            run(jobs, Merger.of(results), config().search().concurrentJobs(), _ -> {});
+    /** Runs jobs that ask for traces by their ids, or that prepare or complete a search. */
+    void runInOrder(List<PlannedJob> jobs, Merger results) throws InterruptedException {
+        if (jobs.isEmpty()) {
+            return;
         }
+        int concurrency = config().search().concurrentJobs();
+        if (jobs.getFirst().job().task() instanceof Task.OfTraces) {
+            int shards = config().traceById().concurrentShards();
+            concurrency = shards == 0 ? Integer.MAX_VALUE : shards;
+        }
+        run(jobs, results, concurrency, _ -> {});
     }
 
     private void run(QueryRun.Plan plan, CachedJobs cached, Consumer<QueryRun> progressed)

@@ -63,7 +63,6 @@ final class SearchRun {
 
     SearchRun(
             QuerySession session,
-            TraceLookup lookup,
             SearchTask asked,
             SearchPage page,
             PartialAnswers<SearchAnswer> partial) {
@@ -71,7 +70,7 @@ final class SearchRun {
         this.asked = asked;
         this.page = page;
         this.partial = partial;
-        this.wholeTraces = new WholeTraces(session, lookup, asked, page.after());
+        this.wholeTraces = new WholeTraces(session, asked, page.after());
         this.order = asked.order();
         this.scansParts =
                 !asked.needsWholeTraces()
@@ -97,7 +96,7 @@ final class SearchRun {
                             order, task.limits().traces(), answer::thresholdNanos, Long.MAX_VALUE);
             SearchMerger merger = new SearchMerger(task, round, session.sources());
             scan(task, merger, extra == 0 ? round : answer);
-            session.runInOrder(merger.deferredReads(), (_, result) -> merger.mergeDeferred(result));
+            merger.readDeferred(session);
             moment = Math.min(moment, merger.moment());
             List<TopTraces.Kept> found = round.kept();
             add(found, merger);
