@@ -12,6 +12,8 @@ import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.census.Census;
+import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.map.MapBuilder;
@@ -178,6 +180,25 @@ class StoredCensusProperties {
                 .containsExactly("web");
         assertThat(changes.findings()).isEmpty();
         assertThat(changes.current().storedTraces()).isEqualTo(USUAL);
+    }
+
+    @Example
+    void thousandsOfErrorsLeaveRoomForTheUniformSample() throws Exception {
+        SpanSource source = new SpanSource().add(NOW, 30_000, server("web", 1, server("stock", 1)));
+        for (int job = 0; job < 1500; job++) {
+            source.add(NOW, 2, server("web", 1, server("job" + job, 1).failing("broken")));
+        }
+        source.inBlocks(_ -> 0);
+
+        Census census =
+                source.ask(
+                        traces ->
+                                Population.of(traces, RANGE, 10, Kind.TRACE, Kind.ERROR).census());
+
+        // Twice the root of the number of traces is 363.
+        assertThat(census.traces().members()).hasSizeBetween(300, 430);
+        assertThat(census.of(Kind.ERROR)).hasSize(1500);
+        assertThat(census.of(Kind.ERROR).values()).noneMatch(error -> error.members().isEmpty());
     }
 
     @Example

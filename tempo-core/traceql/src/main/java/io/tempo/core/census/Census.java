@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.ToIntFunction;
 
 /**
  * A {@link Tally} for each {@link Stratum}. Its size has a bound: strata beyond the limits are
@@ -114,14 +115,23 @@ public final class Census {
     }
 
     private void limitMembers() {
-        while (tallies.values().stream().mapToLong(Tally::memberCount).sum() > MAX_MEMBERS) {
-            halveMembers();
+        while (sum(Tally::memberCount) > MAX_MEMBERS) {
+            // A trace of the uniform sample is a member of all its strata.
+            halveMembers(2 * sum(tally -> tally.membersBelow(plan.leastShare())) > MAX_MEMBERS);
         }
     }
 
-    /** Keeps half the members from now on, but at least one of each error. */
-    public void halveMembers() {
-        plan = plan.halved();
+    private long sum(ToIntFunction<Tally> figure) {
+        return tallies.values().stream().mapToLong(figure::applyAsInt).sum();
+    }
+
+    /**
+     * Keeps half the members from now on, but at least one of each error.
+     *
+     * @param uniform whether those of the uniform sample are halved, or those of all other strata
+     */
+    public void halveMembers(boolean uniform) {
+        plan = plan.halved(uniform);
         tallies.forEach((stratum, tally) -> trim(stratum.kind(), tally));
     }
 

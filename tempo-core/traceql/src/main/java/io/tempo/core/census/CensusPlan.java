@@ -2,6 +2,7 @@ package io.tempo.core.census;
 
 import com.google.common.collect.Maps;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
@@ -89,18 +90,17 @@ public record CensusPlan(
                 : members.getOrDefault(kind, 0);
     }
 
-    /** The same with half the members, but at least one of each error. */
-    CensusPlan halved() {
+    /** As {@link Census#halveMembers}. */
+    CensusPlan halved(boolean uniform) {
+        Map<Stratum.Kind, Integer> fewer = new HashMap<>(members);
+        fewer.replaceAll(
+                (kind, count) -> {
+                    int least = kind == Stratum.Kind.ERROR ? Math.min(1, count) : 0;
+                    return (kind == Stratum.Kind.TRACE) == uniform
+                            ? Math.max(count / 2, least)
+                            : count;
+                });
         return new CensusPlan(
-                startSecond,
-                endSecond,
-                stepSeconds,
-                Maps.transformEntries(
-                        members,
-                        (kind, count) ->
-                                Math.max(
-                                        count / 2,
-                                        kind == Stratum.Kind.ERROR ? Math.min(1, count) : 0)),
-                leastShare / 2);
+                startSecond, endSecond, stepSeconds, fewer, uniform ? leastShare / 2 : leastShare);
     }
 }

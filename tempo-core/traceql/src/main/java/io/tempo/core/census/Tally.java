@@ -160,6 +160,10 @@ public final class Tally {
         return members.size();
     }
 
+    int membersBelow(double lot) {
+        return members.headMap(lot).size();
+    }
+
     long memoryBytes() {
         return cells.memoryBytes()
                 + logDurations.memoryBytes()

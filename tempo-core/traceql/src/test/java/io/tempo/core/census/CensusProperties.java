@@ -8,6 +8,7 @@ import com.google.common.collect.Maps;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.testing.TestSpans;
 
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -16,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 
 /** The bytes of a census, and the sum of those of several places. */
 class CensusProperties {
@@ -82,6 +84,27 @@ class CensusProperties {
 
         assertThat(sum.of(Stratum.Kind.REQUEST).values().stream().mapToLong(Tally::count).sum())
                 .isEqualTo(traces);
+    }
+
+    @Example
+    void theMembersOfManyOperationsDoNotDisplaceTheUniformSample() {
+        TestSpans spans = new TestSpans();
+        int scope = spans.scope("", "", Map.of());
+        int[] services = IntStream.range(0, 4000).map(i -> spans.service("s" + i)).toArray();
+        for (int trace = 1; trace <= 120_000; trace++) {
+            spans.use(services[trace % services.length], scope);
+            spans.begin(trace, 1, 0).name("serve").time(SECOND, 1).end();
+        }
+        Census census =
+                new Census(
+                        CensusPlan.ofAllTimes(
+                                Map.of(Stratum.Kind.TRACE, 3000, Stratum.Kind.ENTRY, 500), 0));
+
+        census.add(new SpanTable(spans.columns()));
+
+        assertThat(census.traces().members()).hasSize(3000);
+        assertThat(census.of(Stratum.Kind.ENTRY).values())
+                .allMatch(operation -> operation.members().size() == 15);
     }
 
     @Property(tries = 500)

@@ -1,5 +1,9 @@
 package io.tempo.core.index.sample;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.TraceCopies;
 import io.tempo.core.census.Census;
@@ -14,10 +18,12 @@ import io.tempo.core.index.file.StoredPage;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.search.TraceOrder;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -28,8 +34,14 @@ import java.util.Set;
 /** Takes the census of one block, and copies its members. For one thread. */
 final class SampleBuilder implements IndexPart.Builder {
 
-    /** The copies have at most one span in so many. */
+    /** The copies have at most one span in so many, apart from the first trace of each error. */
     private static final int MAX_PART = 25;
+
+    /** The same for these, so that thousands of errors do not displace the other traces. */
+    private static final int MAX_ERRORS_PART = 10;
+
+    /** The priority of the first trace of an error. */
+    private static final double FIRST_OF_ERROR = -1;
 
     private static final int LEAST_SPANS = 2_000;
     private static final int LEAST_MEMBERS = 2;
@@ -93,7 +105,9 @@ final class SampleBuilder implements IndexPart.Builder {
                                 double share = (double) rank / members.size();
                                 priorities.merge(
                                         members.get(rank).trace(),
-                                        stratum.kind() == Kind.ERROR ? share - 1 : share,
+                                        stratum.kind() == Kind.ERROR
+                                                ? FIRST_OF_ERROR + share
+                                                : share,
                                         Math::min);
                             }
                         });
@@ -105,31 +119,49 @@ final class SampleBuilder implements IndexPart.Builder {
         return count > MAX_TRACE_SPANS ? 0 : count;
     }
 
+    /** Returns the members outside the uniform sample that are the first of an error. */
+    private Set<TraceId> fitMembers() {
+        while (true) {
+            Map<TraceId, Double> others = priorities();
+            List<TraceId> uniform =
+                    Lists.transform(census.traces().members(), StratumMember::trace);
+            uniform.forEach(others::remove);
+            Set<TraceId> firsts =
+                    Maps.filterValues(others, place -> place == FIRST_OF_ERROR).keySet();
+            long ofUniform = copiedSpans(uniform);
+            long ofOthers = copiedSpans(Sets.difference(others.keySet(), firsts));
+            if (ofUniform + ofOthers <= Math.max(LEAST_SPANS, spans / MAX_PART)) {
+                return firsts;
+            }
+            census.halveMembers(ofUniform > ofOthers);
+        }
+    }
+
+    private long copiedSpans(Collection<TraceId> traces) {
+        return traces.stream().mapToLong(this::copiedSpans).sum();
+    }
+
     @Override
     public void write(IndexWriter out) throws IOException {
-        long maxSpans = Math.max(LEAST_SPANS, spans / MAX_PART);
+        Set<TraceId> firsts = fitMembers();
         Map<TraceId, Double> priorities = priorities();
-        while (priorities.keySet().stream().mapToLong(this::copiedSpans).sum() > maxSpans
-                && census.plan().leastShare() * (double) block.meta().totalObjects() > 1) {
-            census.halveMembers();
-            priorities = priorities();
-        }
+        // Of the members that several blocks have of an error, a page takes the lowest lots.
         List<TraceId> order =
                 priorities.keySet().stream()
                         .sorted(
                                 Comparator.<TraceId, Double>comparing(priorities::get)
-                                        .thenComparing(Comparator.naturalOrder()))
+                                        .thenComparingDouble(TraceOrder::shareUpTo))
                         .toList();
         // Each batch reads the block once more; most blocks need only one.
         double batchSpans =
                 (double) memoryBytes * spans / EXPANSION / Math.max(1, block.meta().size());
         List<TraceId> batch = new ArrayList<>();
-        long copied = 0;
+        long roomForFirsts = Math.max(LEAST_SPANS, spans / MAX_ERRORS_PART);
         long batched = 0;
         for (TraceId id : order) {
             copies.put(id, StoredSample.Copy.IN_BLOCK);
-            copied += copiedSpans(id);
-            if (copiedSpans(id) > 0 && copied <= maxSpans) {
+            roomForFirsts -= firsts.contains(id) ? copiedSpans(id) : 0;
+            if (copiedSpans(id) > 0 && (roomForFirsts >= 0 || !firsts.contains(id))) {
                 batch.add(id);
                 batched += copiedSpans(id);
             }
