@@ -33,8 +33,11 @@ import java.util.function.ToIntFunction;
  */
 final class Drawing {
 
-    /** Of all strata together, beside the uniform sample. Each stratum has at least one. */
-    private static final int MAX_MEMBERS = 2400;
+    /**
+     * Of all strata together, beside the uniform sample. Each stratum has at least one, so of more
+     * strata only the {@link MajorErrors} are drawn.
+     */
+    static final int MAX_MEMBERS = 2400;
 
     private static final int MAX_LOOKUPS = 100;
     private static final int LOOKUPS_PER_STRATUM = 2;
@@ -102,6 +105,12 @@ final class Drawing {
         for (int i = 0; i < wanted.size(); i++) {
             chosen.add(wanted.get(i).first(Math.max(1, left / (wanted.size() - i))));
             left -= chosen.getLast().members().size();
+        }
+        if (wanted.size() > MAX_MEMBERS) {
+            MajorErrors major = MajorErrors.of(population);
+            if (chosen.removeIf(one -> major.skips(one.stratum()))) {
+                population.skipsStrata();
+            }
         }
         return chosen;
     }

@@ -52,7 +52,8 @@ public final class ErrorGroups {
                 new Fragments(population.source().now()).passedOn(errors.all());
         groups = group(errors.all().stream().filter(one -> !passedOn.test(one.error())).toList());
         incompleteRequests =
-                errors.count(request -> request.details().errors().stream().allMatch(passedOn));
+                errors.countExamined(
+                        request -> request.details().errors().stream().allMatch(passedOn));
         UnaryOperator<String> services =
                 ServiceNames.of(population.source(), population.selection(), errors.traces());
         groups.forEach(group -> group.showServices(services));
@@ -144,7 +145,9 @@ public final class ErrorGroups {
                 population.selection().startSeconds() * 1000,
                 population.census().plan().stepSeconds() * 1000,
                 described,
-                groups.size() - described.size(),
+                groups.size()
+                        - described.size()
+                        + (population.isCounted() ? errors.skippedErrors() : 0),
                 Stream.concat(population.warnings().stream(), warnings.stream()).toList());
     }
 }

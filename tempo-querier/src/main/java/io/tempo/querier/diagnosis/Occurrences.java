@@ -1,15 +1,21 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
+import io.tempo.core.census.CensusTaker;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.StratumMember;
+import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.ErrorGroup.Occurrence;
 
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,6 +38,12 @@ final class Occurrences {
     /** For each trace, the error by which it counts in the totals. */
     private final Map<TraceId, Occurrence> firsts = new LinkedHashMap<>();
 
+    /** Of the traces with errors, by their outcome. */
+    private final Map<Outcome, Count> totals = new EnumMap<>(Outcome.class);
+
+    /** The errors that are not among the {@link MajorErrors}. */
+    private final Map<Stratum, Tally> skipped;
+
     Occurrences(Population population) throws InterruptedException {
         // After a scan, the members cost little more.
         int size = population.isScanned() ? Integer.MAX_VALUE : MEMBERS;
@@ -53,6 +65,27 @@ final class Occurrences {
         all.stream()
                 .filter(Occurrences::isFirst)
                 .forEach(one -> firsts.putIfAbsent(one.trace().traceId(), one));
+        skipped = new HashMap<>(population.census().of(Stratum.Kind.ERROR));
+        sample.strata().forEach(drawn -> skipped.remove(drawn.stratum()));
+        if (skipped.isEmpty() || population.isCounted()) {
+            firsts.values()
+                    .forEach(one -> add(one.request().outcome(), one.weight(), one.isExact()));
+            // A split trace may have a first error in several parts.
+            Maps.filterKeys(skipped, CensusTaker::isFirst)
+                    .forEach(
+                            (error, tally) ->
+                                    add(
+                                            error.outcome(),
+                                            error.adjustedCount() * (double) tally.count(),
+                                            false));
+        } else {
+            sample.traces().forEach(one -> add(one.outcome(), one.weight(), false));
+            totals.remove(Outcome.NO_ERRORS);
+        }
+    }
+
+    private void add(Outcome outcome, double traces, boolean isExact) {
+        totals.merge(outcome, Count.of(traces, isExact), Count::plus);
     }
 
     private static Stream<Occurrence> errorOf(
@@ -92,13 +125,24 @@ final class Occurrences {
         return firsts.values().stream().map(Occurrence::request).toList();
     }
 
-    /** The number of the traces that pass a test. */
-    Count count(Predicate<WeightedTrace> wanted) {
+    /** The number of the traces that pass a test, as far as their errors were examined. */
+    Count countExamined(Predicate<WeightedTrace> wanted) {
         return Count.of(
                 firsts.values().stream().filter(one -> wanted.test(one.request())).toList());
     }
 
+    /** The number of the traces with errors that have some outcomes. */
+    Count count(Predicate<Outcome> wanted) {
+        return Maps.filterKeys(totals, wanted::test).values().stream()
+                .reduce(Count.NONE, Count::plus);
+    }
+
     Count count(Outcome outcome) {
-        return count(request -> request.outcome() == outcome);
+        return totals.getOrDefault(outcome, Count.NONE);
+    }
+
+    /** How many different errors were not examined. */
+    int skippedErrors() {
+        return (int) skipped.keySet().stream().map(MajorErrors.Name::of).distinct().count();
     }
 }

@@ -112,6 +112,7 @@ public final class Population {
     private Population everything;
     private Sample matches;
     private boolean lacksLookups;
+    private boolean skipsStrata;
 
     private Population(
             TraceSource source,
@@ -396,11 +397,12 @@ public final class Population {
     /** What could not be read so far, and what the census could not tell apart. */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>(source.unreadable());
-        if (census.of(Kind.ERROR).keySet().stream()
-                .anyMatch(one -> one.operation().equals(Stratum.OTHER_OPERATIONS))) {
+        if (skipsStrata
+                || census.of(Kind.ERROR).keySet().stream()
+                        .anyMatch(one -> one.operation().equals(Stratum.OTHER_OPERATIONS))) {
             warnings.add(
-                    "There are thousands of different errors, so rare ones may be missing. Choose a"
-                            + " shorter time to see all.");
+                    "There are thousands of different errors or operations, so rare ones may be"
+                            + " missing. Choose a shorter time or one service to see more.");
         }
         if (weights.errors > 1 || lacksLookups) {
             warnings.add(
@@ -419,6 +421,16 @@ public final class Population {
     /** Notes that the query may select a rare error by a part of its trace that was not read. */
     void lacksLookups() {
         lacksLookups = true;
+    }
+
+    /** Whether a sample has left out rare errors or operations, since there are thousands. */
+    public boolean hasSkippedStrata() {
+        return skipsStrata;
+    }
+
+    /** Notes that a sample does so. */
+    void skipsStrata() {
+        skipsStrata = true;
     }
 
     /** Where the members are read: a scan has chosen them without regard to the stored copies. */

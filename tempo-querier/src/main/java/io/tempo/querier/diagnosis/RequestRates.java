@@ -33,13 +33,16 @@ final class RequestRates {
         }
         List<Difference> found = new ArrayList<>();
         for (CallNode root : tree.nodes().stream().filter(CallNode::isRoot).toList()) {
-            double later = evidence(root, CURRENT, current);
-            double earlier = evidence(root, BASELINE, baseline);
-            double seenThen = then * share(earlier, root, BASELINE, baseline);
-            double exposure = now * share(later, root, CURRENT, current) / seenThen;
+            // A root that one side has drawn only for a rare error says nothing about its others.
+            double seen = Math.min(share(root, CURRENT, current), share(root, BASELINE, baseline));
+            double later = seen * root.totalRequests(CURRENT);
+            double earlier = seen * root.totalRequests(BASELINE);
             double before = root.totalRequests(BASELINE) / then;
             double after = root.totalRequests(CURRENT) / now;
-            if (Math.abs(RankScore.growth(later, earlier, exposure)) >= SIGNIFICANT
+            // A sample may lack an operation that its side has counted.
+            double counted = sides.growthOf(root.operation()) * then / now;
+            if (Math.abs(RankScore.growth(later, earlier, now / then)) >= SIGNIFICANT
+                    && (counted == 0 || Figures.differ(1, counted, MIN_FACTOR))
                     && Figures.differ(before, after, MIN_FACTOR)) {
                 found.add(
                         new Difference(
@@ -57,20 +60,17 @@ final class RequestRates {
         return found;
     }
 
-    /** The requests that were seen: all stored ones if they were counted, else the drawn ones. */
-    private static double evidence(CallNode root, CallNode.Side side, SideRequests traffic) {
-        return traffic.population().isCounted()
-                ? root.total(side, visit -> 1 / visit.request().details().adjustedCount())
-                : root.requests(side);
-    }
-
-    /** The share of the requests that is seen. */
-    private static double share(
-            double seen, CallNode root, CallNode.Side side, SideRequests traffic) {
+    /**
+     * The share of the requests that was seen: all stored ones if they were counted, else the drawn
+     * ones.
+     */
+    private static double share(CallNode root, CallNode.Side side, SideRequests traffic) {
+        double seen =
+                traffic.isCalibrated()
+                        ? root.total(side, visit -> 1 / visit.request().details().adjustedCount())
+                        : root.requests(side);
         double all =
-                traffic.population().isCounted()
-                        ? (double) traffic.storedTraces()
-                        : traffic.size().traces();
+                traffic.isCalibrated() ? (double) traffic.storedTraces() : traffic.size().traces();
         return seen > 0
                 ? seen / root.totalRequests(side)
                 : Math.max(1, all) / Math.max(1, traffic.requests());

@@ -118,7 +118,7 @@ public final class Requests {
 
     private RequestReport report(Occurrences errors) {
         Count failed = errors.count(Outcome.FAILED);
-        Count withErrors = errors.count(one -> one.outcome() != Outcome.BACKGROUND);
+        Count withErrors = errors.count(outcome -> outcome != Outcome.BACKGROUND);
         Map<String, Count> figures = new LinkedHashMap<>();
         figures.put("requests", total);
         figures.put("failedRequests", failed);

@@ -7,6 +7,8 @@ import com.google.common.collect.Lists;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
+import io.tempo.core.census.Census;
+import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /** The requests of one side of a comparison: its sample without the {@link Fragments}. */
@@ -63,30 +66,50 @@ final class SideRequests {
         this.storedTraces = Count.of(stored, Math.round(stored) <= requests.size()).rounded();
     }
 
-    /** Counts a selection, and draws its sample. */
-    static SideRequests of(TraceSource source, Selection selection) throws InterruptedException {
+    /** Counts a selection. */
+    static Population count(TraceSource source, Selection selection) throws InterruptedException {
         Kind[] kinds = {Kind.TRACE, Kind.ERROR, Kind.ENTRY, Kind.INNER};
         Population population = Population.of(source, selection, selection.seconds(), kinds);
         Tally stored = population.census().traces();
         // The range may be a small part of its blocks.
-        if (LEAST_PART * stored.members().size() < Math.min(TRACES, stored.count())) {
-            population = population.scanned();
+        boolean isSmall = LEAST_PART * stored.members().size() < Math.min(TRACES, stored.count());
+        return isSmall ? population.scanned() : population;
+    }
+
+    /** Whether its errors and operations are too many for a sample to have a trace of each. */
+    static boolean isCrowded(Population population) {
+        Census census = population.census();
+        return census.of(Kind.ERROR).size() + census.of(Kind.ENTRY).size() > Drawing.MAX_MEMBERS;
+    }
+
+    /**
+     * Draws the sample of a side.
+     *
+     * @param only if present, the sample has these errors beside its uniform part, and nothing else
+     */
+    static SideRequests of(Population population, Optional<MajorErrors> only)
+            throws InterruptedException {
+        int traces = population.isCounted() ? TRACES : 2 * TRACES;
+        ToIntFunction<Stratum> sizes =
+                population.sizes(traces, TRACES_PER_ERROR, TRACES_PER_OPERATION);
+        if (only.isPresent()) {
+            population.skipsStrata();
+            ToIntFunction<Stratum> few = population.sizes(traces, RankScore.MIN_EVENTS, 0);
+            sizes = stratum -> only.get().skips(stratum) ? 0 : few.applyAsInt(stratum);
         }
-        if (!population.isCounted()) {
-            return new SideRequests(
-                    population, Optional.empty(), draw(population, selection, 2 * TRACES));
+        Selection tested =
+                population.isCounted()
+                        ? population.selection().everything()
+                        : population.selection();
+        List<WeightedTrace> drawn =
+                population.draw(sizes, Sample.Request.of(tested, DetailsHint.CALLS)).traces();
+        if (!population.isCounted() || only.isPresent()) {
+            return new SideRequests(population, Optional.empty(), drawn);
         }
-        List<WeightedTrace> drawn = draw(population, selection.everything(), TRACES);
         Calibration counts =
                 new Calibration(
                         withoutPartial(drawn, population.uniformShare()), population.census());
         return new SideRequests(population, Optional.of(counts), counts.traces());
-    }
-
-    private static List<WeightedTrace> draw(Population population, Selection tested, int traces)
-            throws InterruptedException {
-        var sizes = population.sizes(traces, TRACES_PER_ERROR, TRACES_PER_OPERATION);
-        return population.draw(sizes, Sample.Request.of(tested, DetailsHint.CALLS)).traces();
     }
 
     /**
@@ -189,6 +212,11 @@ final class SideRequests {
      */
     private static boolean mayLackParts(WeightedTrace one, double uniformShare) {
         return TraceOrder.shareUpTo(one.id()) > uniformShare;
+    }
+
+    /** Whether the weights of each operation's traces add up to its count. */
+    boolean isCalibrated() {
+        return counts.isPresent();
     }
 
     /** The exact number of an operation's spans; 0 if that is not known. */

@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis;
 
+import java.util.Optional;
+
 /**
  * Two selections that are compared. A trace that both select counts only as current, so a baseline
  * that contains the current selection is "the rest".
@@ -9,8 +11,15 @@ record Sides(TraceSource source, SideRequests now, SideRequests before) {
     /** Counts both selections, and draws their samples. */
     static Sides of(TraceSource source, Selection current, Selection baseline)
             throws InterruptedException {
-        SideRequests now = SideRequests.of(source, current);
-        return new Sides(source, now, SideRequests.of(source, baseline).without(now));
+        Population ofCurrent = SideRequests.count(source, current);
+        Population ofBaseline = SideRequests.count(source, baseline);
+        // An error that only one side draws would look like a change.
+        Optional<MajorErrors> only =
+                SideRequests.isCrowded(ofCurrent) || SideRequests.isCrowded(ofBaseline)
+                        ? Optional.of(MajorErrors.between(ofCurrent, ofBaseline))
+                        : Optional.empty();
+        SideRequests now = SideRequests.of(ofCurrent, only);
+        return new Sides(source, now, SideRequests.of(ofBaseline, only).without(now));
     }
 
     Selection current() {

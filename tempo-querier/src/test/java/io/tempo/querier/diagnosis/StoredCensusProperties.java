@@ -202,6 +202,76 @@ class StoredCensusProperties {
     }
 
     @Example
+    void ofThousandsOfErrorsThePagesExamineThoseThatDoMostHarm() throws Exception {
+        SpanSource source = new SpanSource();
+        for (long second : new long[] {BEFORE, NOW}) {
+            source.add(second, 10_000, server("web", 1).with("plan", "free"));
+            for (int job = 0; job < 3000; job++) {
+                SpanSource.Call handled = server("job" + job, 1).failing("broken");
+                source.add(second, 2, server("web", 1, handled).ok().with("plan", "free"));
+            }
+        }
+        source.add(
+                        NOW,
+                        900,
+                        server("web", 1, server("fraud", 1).failing("no model"))
+                                .failing("no model")
+                                .with("plan", "free"))
+                .add(NOW, 1, server("mailer", 1).failing("no such address"))
+                .inBlocks(
+                        one ->
+                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                        / 50_000_000_000L);
+
+        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, RANGE, 10));
+        assertThat(errors.sample().traces()).isLessThan(500);
+        assertThat(errors.groups().subList(0, 2))
+                .extracting(ErrorReport.Group::service, ErrorReport.Group::failed)
+                .containsExactly(tuple("fraud", 900L), tuple("mailer", 1L));
+        assertThat(errors.groups().size() + errors.omittedGroups()).isEqualTo(3002);
+        assertThat(errors.failedRequests()).isEqualTo(901);
+        assertThat(errors.handledRequests()).isEqualTo(6000);
+        assertThat(errors.estimated()).isTrue();
+        assertThat(errors.warnings()).anyMatch(text -> text.contains("rare ones may be missing"));
+
+        Selection free =
+                Selection.of("{ span.plan = `free` }", RANGE.startSeconds(), RANGE.endSeconds());
+        RequestReport filtered = source.ask(traces -> Requests.count(traces, free, 10));
+        assertThat(filtered.requestsWithErrors()).isCloseTo(6900, withinPercentage(20));
+
+        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
+        ChangeReport changes =
+                source.ask(traces -> SpanSource.changes(traces, RANGE, before, false));
+        assertThat(changes.findings())
+                .extracting(ChangeReport.Finding::service)
+                .containsExactly("fraud");
+        assertThat(changes.current().sample().traces()).isLessThan(2000);
+    }
+
+    @Example
+    void operationsThatOnlyOneSampleHasAreNotNew() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int job = 0; job < 1000; job++) {
+            SpanSource.Call call =
+                    server("job" + job, 1, SpanSource.Call.client("job" + job, 1).ok());
+            source.add(BEFORE, 42, call).add(NOW, job == 7 ? 600 : 42, call);
+        }
+        source.inBlocks(
+                one ->
+                        (one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 1_000_000_000
+                                        - BEFORE)
+                                / 25);
+
+        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
+        ChangeReport changes =
+                source.ask(traces -> SpanSource.changes(traces, RANGE, before, false));
+
+        assertThat(changes.findings())
+                .extracting(ChangeReport.Finding::service)
+                .containsExactly("job7");
+    }
+
+    @Example
     void theTracesOfASampledSideHaveTwoDigits() throws Exception {
         SpanSource source =
                 new SpanSource()

@@ -163,6 +163,11 @@ public final class CensusTaker {
         return Math.clamp(nanos / SECOND, 0, CensusPlan.MAX_SECOND);
     }
 
+    /** Whether a stratum of errors counts the first error of each of its parts. */
+    public static boolean isFirst(Stratum error) {
+        return (error.variant() & FIRST) != 0;
+    }
+
     /** Whether the parent of some span was missing in the parts that a stratum of errors counts. */
     public static boolean lacksParent(Stratum error) {
         return (error.variant() & INCOMPLETE) != 0;
