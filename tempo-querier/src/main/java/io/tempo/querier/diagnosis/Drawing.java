@@ -100,17 +100,17 @@ final class Drawing {
                 (isUniform ? chosen : wanted).add(all.first(size));
             }
         }
+        if (wanted.size() > MAX_MEMBERS) {
+            MajorErrors major = MajorErrors.of(population);
+            if (wanted.removeIf(one -> major.skips(one.stratum()))) {
+                population.skipsStrata();
+            }
+        }
         wanted.sort(Comparator.comparingInt(one -> one.members().size()));
         int left = MAX_MEMBERS / shrink;
         for (int i = 0; i < wanted.size(); i++) {
             chosen.add(wanted.get(i).first(Math.max(1, left / (wanted.size() - i))));
             left -= chosen.getLast().members().size();
-        }
-        if (wanted.size() > MAX_MEMBERS) {
-            MajorErrors major = MajorErrors.of(population);
-            if (chosen.removeIf(one -> major.skips(one.stratum()))) {
-                population.skipsStrata();
-            }
         }
         return chosen;
     }

@@ -248,6 +248,24 @@ class StoredCensusProperties {
         assertThat(changes.current().sample().traces()).isLessThan(2000);
     }
 
+        @Example
+    void aFrequentErrorAmongThousandsIsNotDescribedByOneTrace() throws Exception {
+        SpanSource source = new SpanSource().add(NOW, 10_000, server("web", 1));
+        for (int job = 0; job < 3000; job++) {
+            source.add(NOW, 1, server("web", 1, server("job" + job, 1).failing("broken")).ok());
+        }
+        for (int shop = 0; shop < 10; shop++) {
+            SpanSource.Call fraud = server("fraud", 1).failing("no model");
+            source.add(NOW, 50, server("shop" + shop, 1, fraud).failing("no model"));
+        }
+        source.inBlocks(_ -> 0);
+
+        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, RANGE, 10));
+
+        assertThat(errors.groups().getFirst().failed()).isEqualTo(500);
+        assertThat(errors.groups().getFirst().roots()).hasSizeGreaterThan(2);
+    }
+
     @Example
     void operationsThatOnlyOneSampleHasAreNotNew() throws Exception {
         SpanSource source = new SpanSource();
