@@ -50,9 +50,12 @@ final class Calibration {
         Arrays.fill(factors, 1);
         Set<String> uncounted = new HashSet<>();
         for (Stratum one : census.tallies().keySet()) {
+            if (one.kind() != Stratum.Kind.ENTRY && one.kind() != Stratum.Kind.INNER) {
+                continue;
+            }
             if (one.operation().equals(Stratum.OTHER_OPERATIONS)) {
                 uncounted.add(one.service());
-            } else if (one.kind() == Stratum.Kind.ENTRY || one.kind() == Stratum.Kind.INNER) {
+            } else {
                 boolean failed = one.outcome() != Outcome.NO_ERRORS;
                 double spans = (double) census.tallies().get(one).count() * one.adjustedCount();
                 counts.merge(new Spans(one.service(), one.operation(), failed), spans, Double::sum);
@@ -80,7 +83,12 @@ final class Calibration {
     /** All spans of an operation; 0 if they were not counted. */
     double spansOf(Operation operation) {
         return counts.getOrDefault(new Spans(operation.service(), operation.name(), false), 0.0)
-                + counts.getOrDefault(new Spans(operation.service(), operation.name(), true), 0.0);
+                + failuresOf(operation);
+    }
+
+    /** Those of them that failed. */
+    double failuresOf(Operation operation) {
+        return counts.getOrDefault(new Spans(operation.service(), operation.name(), true), 0.0);
     }
 
     List<WeightedTrace> traces() {

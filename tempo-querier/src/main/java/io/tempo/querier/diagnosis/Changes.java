@@ -57,6 +57,7 @@ public final class Changes {
         List<Difference> differences = new ArrayList<>();
         if (!before.traces().isEmpty()) {
             differences.addAll(Differences.in(tree, sides::growthOf));
+            differences.removeIf(sides::refutes);
         }
         if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(sides, tree));

@@ -103,8 +103,13 @@ final class SideRequests {
                         : population.selection();
         List<WeightedTrace> drawn =
                 population.draw(sizes, Sample.Request.of(tested, DetailsHint.CALLS)).traces();
-        if (!population.isCounted() || only.isPresent()) {
+        if (!population.isCounted()) {
             return new SideRequests(population, Optional.empty(), drawn);
+        }
+        if (only.isPresent()) {
+            // Most operations have too few drawn traces for their weights to be corrected.
+            Calibration counts = new Calibration(List.of(), population.census());
+            return new SideRequests(population, Optional.of(counts), drawn);
         }
         Calibration counts =
                 new Calibration(
@@ -216,7 +221,12 @@ final class SideRequests {
 
     /** Whether the weights of each operation's traces add up to its count. */
     boolean isCalibrated() {
-        return counts.isPresent();
+        return counts.isPresent() && !population.hasSkippedStrata();
+    }
+
+    /** The exact number of an operation's failed spans, if {@link #spansOf} is known. */
+    double failuresOf(Operation operation) {
+        return counts.map(known -> known.failuresOf(operation)).orElse(0.0);
     }
 
     /** The exact number of an operation's spans; 0 if that is not known. */

@@ -31,6 +31,25 @@ record Sides(TraceSource source, SideRequests now, SideRequests before) {
     }
 
     /**
+     * Whether the counts show that chance explains a change of errors. Among thousands of errors,
+     * the samples may have the failed calls of an operation and none of the others.
+     */
+    boolean refutes(Difference change) {
+        boolean more = change.kind() == Difference.Kind.ERRORS;
+        Operation operation = change.operation();
+        double exposure = growthOf(operation);
+        if (now.isCalibrated()
+                || exposure == 0
+                || !(more || change.kind() == Difference.Kind.FEWER_ERRORS)) {
+            return false;
+        }
+        double growth =
+                RankScore.growth(now.failuresOf(operation), before.failuresOf(operation), exposure);
+        return (more ? growth : -growth)
+                < RankScore.significant(now.population().census().tallies().size());
+    }
+
+    /**
      * The counted calls of an operation as a multiple of the baseline's; 0 if they are not known.
      */
     double growthOf(Operation operation) {
