@@ -8,7 +8,6 @@ import static java.util.stream.Collectors.joining;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Multimaps;
 
-import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.search.TraceMatch;
 
@@ -56,8 +55,7 @@ public final class Changes {
         tree = new CallTree(now, before);
         List<Difference> differences = new ArrayList<>();
         if (!before.traces().isEmpty()) {
-            differences.addAll(Differences.in(tree, sides::growthOf));
-            differences.removeIf(sides::refutes);
+            differences.addAll(Differences.in(tree, sides));
         }
         if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(sides, tree));
@@ -182,11 +180,6 @@ public final class Changes {
         Collection<WeightedTrace> traces = traffic.traces();
         ToDoubleFunction<WeightedTrace> millis =
                 one -> Figures.millis(one.details().request().getDurationNanos());
-        double failed =
-                traces.stream()
-                        .filter(one -> one.outcome() == Outcome.FAILED)
-                        .mapToDouble(WeightedTrace::weight)
-                        .sum();
         List<TraceMatch> succeeded =
                 traces.stream()
                         .map(WeightedTrace::trace)
@@ -199,7 +192,7 @@ public final class Changes {
                 selection.endSeconds() * 1000,
                 traffic.size(),
                 traffic.storedTraces(),
-                Figures.rounded(failed / Math.max(1, traffic.requests())),
+                traffic.failedShare(),
                 Figures.rounded(Figures.quantile(traces, millis, 0.5)),
                 Figures.rounded(Figures.quantile(traces, millis, 0.95)),
                 succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex());

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.ToDoubleFunction;
 
 /** Finds the differences in a call tree, and tells causes from their consequences. */
 final class Differences {
@@ -30,8 +29,7 @@ final class Differences {
 
     private Differences() {}
 
-    /** The traffic is as in {@link Sides#growthOf}. */
-    static List<Difference> in(CallTree tree, ToDoubleFunction<Operation> traffic) {
+    static List<Difference> in(CallTree tree, Sides sides) {
         List<Difference> found = new ArrayList<>();
         List<Difference> likely = new ArrayList<>();
         for (OperationNodes nodes :
@@ -43,7 +41,7 @@ final class Differences {
                         .ifPresent(found::add);
             }
             TimeChange.likely(pooled).ifPresent(likely::add);
-            ErrorChange.of(pooled, traffic).ifPresent(found::add);
+            ErrorChange.of(pooled, sides).ifPresent(found::add);
         }
         for (OperationNodes nodes : grouped(tree, Differences::withParent, CallChange::varies)) {
             CallChange.of(nodes).ifPresent(found::add);

@@ -8,7 +8,6 @@ import io.tempo.core.cause.Outcome;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
@@ -30,12 +29,8 @@ final class ErrorChange {
 
     private ErrorChange() {}
 
-    /**
-     * The change of an operation's pooled nodes, if chance does not explain it.
-     *
-     * @param traffic as in {@link Sides#growthOf}
-     */
-    static Optional<Difference> of(OperationNodes operation, ToDoubleFunction<Operation> traffic) {
+    /** The change of an operation's pooled nodes, if chance does not explain it. */
+    static Optional<Difference> of(OperationNodes operation, Sides sides) {
         OperationNodes nodes =
                 operation
                         .where(node -> !node.allVisits(CURRENT).isEmpty())
@@ -43,15 +38,32 @@ final class ErrorChange {
                                 node ->
                                         node.root().isOnBothSides(RankScore.MIN_VALUES)
                                                 || isNewAndFails(node));
-        double before = share(nodes, BASELINE, Visit::isOrigin);
-        double after = share(nodes, CURRENT, Visit::isOrigin);
-        double failed =
-                share(nodes, CURRENT, Visit::mayHarm) - share(nodes, BASELINE, Visit::mayHarm);
+        Optional<Sides.Failures> counted = sides.failuresOf(operation.first().operation());
+        double before =
+                counted.map(Sides.Failures::before)
+                        .orElseGet(() -> share(nodes, BASELINE, Visit::isOrigin));
+        double after =
+                counted.map(Sides.Failures::after)
+                        .orElseGet(() -> share(nodes, CURRENT, Visit::isOrigin));
         boolean more = after > before;
+        CallNode.Side worse = more ? CURRENT : BASELINE;
+        double failed =
+                counted.isPresent()
+                        ? (after - before) * shareOfFailures(nodes, worse, Visit::mayHarm)
+                        : share(nodes, CURRENT, Visit::mayHarm)
+                                - share(nodes, BASELINE, Visit::mayHarm);
         boolean harms = Math.abs(failed) >= Math.abs(after - before) / 2;
         if (!Figures.differ(before, after, MIN_FACTOR)
-                || (!harms && Math.abs(after - before) < MIN_SHARE)
-                || !isConfirmed(nodes, more, traffic)) {
+                || (!harms && Math.abs(after - before) < MIN_SHARE)) {
+            return Optional.empty();
+        }
+        // The counts also have the errors that an operation only passes on.
+        boolean isConfirmed =
+                counted.isPresent()
+                        ? counted.get().differ()
+                                && shareOfFailures(nodes, worse, Visit::isOrigin) > 0.5
+                        : isConfirmed(nodes, more, sides);
+        if (!isConfirmed) {
             return Optional.empty();
         }
         List<Visit> changed =
@@ -111,8 +123,7 @@ final class ErrorChange {
                         >= RankScore.MIN_EVENTS;
     }
 
-    private static boolean isConfirmed(
-            OperationNodes nodes, boolean more, ToDoubleFunction<Operation> traffic) {
+    private static boolean isConfirmed(OperationNodes nodes, boolean more, Sides sides) {
         if (more && nodes.nodes().stream().anyMatch(ErrorChange::isNewAndFails)) {
             return true;
         }
@@ -135,16 +146,15 @@ final class ErrorChange {
         long events = visits(nodes, more ? CURRENT : BASELINE).filter(Visit::isOrigin).count();
         return RankScore.hasEnoughEvents((double) events, (int) visits(nodes, CURRENT).count())
                 && (test.confirms(more ? 1 : -1, nodes.tests())
-                        || (more && outgrowsTraffic(nodes, traffic)));
+                        || (more && outgrowsTraffic(nodes, sides)));
     }
 
     /**
      * Whether the errors have grown more than the counted calls. The test of shares must estimate
      * the calls, and so misses a small outage if few successes happen to be drawn.
      */
-    private static boolean outgrowsTraffic(
-            OperationNodes nodes, ToDoubleFunction<Operation> traffic) {
-        double exposure = traffic.applyAsDouble(nodes.first().operation());
+    private static boolean outgrowsTraffic(OperationNodes nodes, Sides sides) {
+        double exposure = sides.growthOf(nodes.first().operation());
         return exposure > 0
                 && RankScore.growth(
                                 storedErrors(nodes, CURRENT),
@@ -163,6 +173,15 @@ final class ErrorChange {
 
     private static Stream<Visit> visits(OperationNodes nodes, CallNode.Side side) {
         return nodes.nodes().stream().flatMap(node -> node.allVisits(side).stream());
+    }
+
+    /** The share of the failed calls that have a property; 0 if none was drawn. */
+    private static double shareOfFailures(
+            OperationNodes nodes, CallNode.Side side, Predicate<Visit> property) {
+        List<Visit> failed =
+                visits(nodes, side).filter(visit -> visit.calls().getFailed() > 0).toList();
+        return failed.stream().filter(property).mapToDouble(Visit::weight).sum()
+                / Math.max(1, failed.stream().mapToDouble(Visit::weight).sum());
     }
 
     /** The share of requests with a property, for the current mix of paths. */

@@ -143,6 +143,6 @@ final class Occurrences {
 
     /** How many different errors were not examined. */
     int skippedErrors() {
-        return (int) skipped.keySet().stream().map(MajorErrors.Name::of).distinct().count();
+        return (int) skipped.keySet().stream().map(Stratum::errorOnly).distinct().count();
     }
 }

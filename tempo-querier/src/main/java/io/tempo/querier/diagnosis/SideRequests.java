@@ -211,6 +211,19 @@ final class SideRequests {
         return traces().stream().mapToDouble(WeightedTrace::weight).sum();
     }
 
+    /** The share of the requests that failed; with two digits unless all errors were drawn. */
+    double failedShare() {
+        double failed =
+                traces.stream()
+                        .filter(one -> one.outcome() == Outcome.FAILED)
+                        .mapToDouble(WeightedTrace::weight)
+                        .sum();
+        double share = failed / Math.max(1, requests());
+        return population.hasSkippedStrata()
+                ? Double.parseDouble(Figures.number(share))
+                : Figures.rounded(share);
+    }
+
     /**
      * Whether a trace was joined only from copies, and is not among those of which all blocks have
      * one.

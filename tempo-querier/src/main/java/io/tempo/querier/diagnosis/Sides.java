@@ -31,22 +31,30 @@ record Sides(TraceSource source, SideRequests now, SideRequests before) {
     }
 
     /**
-     * Whether the counts show that chance explains a change of errors. Among thousands of errors,
-     * the samples may have the failed calls of an operation and none of the others.
+     * The counted shares of an operation's spans that failed.
+     *
+     * @param differ whether chance does not explain their difference
      */
-    boolean refutes(Difference change) {
-        boolean more = change.kind() == Difference.Kind.ERRORS;
-        Operation operation = change.operation();
+    record Failures(double before, double after, boolean differ) {}
+
+    /**
+     * Present among thousands of errors, if both sides have counted the operation. Their samples
+     * may then have its failed calls and none of the others.
+     */
+    Optional<Failures> failuresOf(Operation operation) {
         double exposure = growthOf(operation);
-        if (now.isCalibrated()
-                || exposure == 0
-                || !(more || change.kind() == Difference.Kind.FEWER_ERRORS)) {
-            return false;
+        if (now.isCalibrated() || exposure == 0) {
+            return Optional.empty();
         }
-        double growth =
-                RankScore.growth(now.failuresOf(operation), before.failuresOf(operation), exposure);
-        return (more ? growth : -growth)
-                < RankScore.significant(now.population().census().tallies().size());
+        double later = now.failuresOf(operation);
+        double earlier = before.failuresOf(operation);
+        int tests = now.population().census().tallies().size();
+        return Optional.of(
+                new Failures(
+                        earlier / before.spansOf(operation),
+                        later / now.spansOf(operation),
+                        Math.abs(RankScore.growth(later, earlier, exposure))
+                                >= RankScore.significant(tests)));
     }
 
     /**

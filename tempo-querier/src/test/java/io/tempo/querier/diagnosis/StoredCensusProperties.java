@@ -248,7 +248,7 @@ class StoredCensusProperties {
         assertThat(changes.current().sample().traces()).isLessThan(2000);
     }
 
-        @Example
+    @Example
     void aFrequentErrorAmongThousandsIsNotDescribedByOneTrace() throws Exception {
         SpanSource source = new SpanSource().add(NOW, 10_000, server("web", 1));
         for (int job = 0; job < 3000; job++) {
@@ -264,6 +264,36 @@ class StoredCensusProperties {
 
         assertThat(errors.groups().getFirst().failed()).isEqualTo(500);
         assertThat(errors.groups().getFirst().roots()).hasSizeGreaterThan(2);
+    }
+
+    @Example
+    void amongThousandsOfErrorsTheCountsSayWhichHaveChanged() throws Exception {
+        SpanSource source = new SpanSource();
+        for (long second : new long[] {BEFORE, NOW}) {
+            for (int job = 0; job < 2500; job++) {
+                SpanSource.Call call = server("job" + job, 1);
+                int failed = job != 7 ? 1 : second == NOW ? 50 : 10;
+                source.add(
+                                second,
+                                failed,
+                                server("web", 1, call.failing("broken")).failing("broken"))
+                        .add(second, job == 7 ? 100 - failed : 4, server("web", 1, call));
+            }
+        }
+        source.inBlocks(
+                one -> one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L);
+
+        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
+        ChangeReport changes =
+                source.ask(traces -> SpanSource.changes(traces, RANGE, before, false));
+
+        assertThat(changes.findings())
+                .extracting(
+                        ChangeReport.Finding::service,
+                        ChangeReport.Finding::before,
+                        ChangeReport.Finding::after)
+                .containsExactly(tuple("job7", 0.1, 0.5));
+        assertThat(Double.toString(changes.current().failedShare())).matches("0\\.[12]\\d?");
     }
 
     @Example
