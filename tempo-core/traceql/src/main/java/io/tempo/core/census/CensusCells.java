@@ -15,6 +15,7 @@ public final class CensusCells {
     private static final long MAX_COUNT = (1L << COUNT_BITS) - 1;
     private static final int RECENT_SLOTS = 512;
     private static final int COMPACTIONS_BEFORE_CACHE = 12;
+    private static final int READ_AT_ONCE = 1 << 13;
 
     /** Step, bin and count in one number, so that a plain sort brings equal cells together. */
     private long[] entries = new long[4];
@@ -117,11 +118,16 @@ public final class CensusCells {
         }
     }
 
-    /** Adds what {@link #write} wrote; returns the sum of the counts. */
+    /** Fills empty cells with what {@link #write} wrote; returns the sum of the counts. */
     long read(CodedInputStream in, long steps) throws IOException {
         long total = 0;
         long cell = 0;
-        for (int left = in.readUInt32(); left > 0; left--) {
+        int all = in.readUInt32();
+        while (size < all) {
+            if (size == entries.length) {
+                // A cache holds no spare room, and a damaged number allocates little.
+                entries = Arrays.copyOf(entries, Math.min(all, Math.max(READ_AT_ONCE, 2 * size)));
+            }
             cell += in.readUInt64();
             long count = in.readUInt64();
             if (cell < 0 || cell >> BIN_BITS >= steps || count < 1 || count > MAX_COUNT) {
@@ -129,7 +135,7 @@ public final class CensusCells {
                         "a census has %d in step %d of %d"
                                 .formatted(count, cell >> BIN_BITS, steps));
             }
-            add(cell >> BIN_BITS, (int) cell & ((1 << BIN_BITS) - 1), count);
+            entries[size++] = cell << COUNT_BITS | count;
             total += count;
         }
         return total;

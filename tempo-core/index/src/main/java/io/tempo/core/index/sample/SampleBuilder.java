@@ -119,22 +119,27 @@ final class SampleBuilder implements IndexPart.Builder {
         return count > MAX_TRACE_SPANS ? 0 : count;
     }
 
-    /** Returns the members outside the uniform sample that are the first of an error. */
-    private Set<TraceId> fitMembers() {
+    /** Reduces the members until their copies fit; returns their {@link #priorities}. */
+    private Map<TraceId, Double> fitMembers() {
         while (true) {
-            Map<TraceId, Double> others = priorities();
-            List<TraceId> uniform =
-                    Lists.transform(census.traces().members(), StratumMember::trace);
-            uniform.forEach(others::remove);
-            Set<TraceId> firsts =
-                    Maps.filterValues(others, place -> place == FIRST_OF_ERROR).keySet();
+            Map<TraceId, Double> priorities = priorities();
+            Set<TraceId> uniform = uniformMembers();
             long ofUniform = copiedSpans(uniform);
-            long ofOthers = copiedSpans(Sets.difference(others.keySet(), firsts));
+            long ofOthers =
+                    copiedSpans(
+                            Sets.difference(
+                                    Maps.filterValues(priorities, place -> place != FIRST_OF_ERROR)
+                                            .keySet(),
+                                    uniform));
             if (ofUniform + ofOthers <= Math.max(LEAST_SPANS, spans / MAX_PART)) {
-                return firsts;
+                return priorities;
             }
             census.halveMembers(ofUniform > ofOthers);
         }
+    }
+
+    private Set<TraceId> uniformMembers() {
+        return Set.copyOf(Lists.transform(census.traces().members(), StratumMember::trace));
     }
 
     private long copiedSpans(Collection<TraceId> traces) {
@@ -143,8 +148,11 @@ final class SampleBuilder implements IndexPart.Builder {
 
     @Override
     public void write(IndexWriter out) throws IOException {
-        Set<TraceId> firsts = fitMembers();
-        Map<TraceId, Double> priorities = priorities();
+        Map<TraceId, Double> priorities = fitMembers();
+        Set<TraceId> firsts =
+                Sets.difference(
+                        Maps.filterValues(priorities, place -> place == FIRST_OF_ERROR).keySet(),
+                        uniformMembers());
         // Of the members that several blocks have of an error, a page takes the lowest lots.
         List<TraceId> order =
                 priorities.keySet().stream()
