@@ -41,6 +41,8 @@ export interface ErrorGroup {
   noise: boolean;
   /** Whether its numbers of requests come from a sample. */
   estimated: boolean;
+  /** If these are fewer than its requests, its messages and roots are estimates. */
+  examinedTraces: number;
   /** Against the time before. */
   trend: 'new' | 'growing' | 'peaked' | '';
   /** Requests in each step. */

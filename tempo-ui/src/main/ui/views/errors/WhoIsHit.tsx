@@ -1,6 +1,6 @@
 import type { Impact } from '../../api/errors';
 import { visible } from '../../api/values';
-import { count } from '../../parts/format';
+import { about, count } from '../../parts/format';
 import { Warnings } from '../../parts/Parts';
 import { ShareCard, withoutScope } from '../../parts/ShareCard';
 import { queryOf } from '../../query/conditions';
@@ -13,6 +13,7 @@ export function WhoIsHit({ impact, view: { since, start, end } }: { impact: Impa
   // An attribute that is passed along has the same values in each service.
   const keys = impact.fields.map(({ key, values }) => JSON.stringify([key, values.map(({ value }) => value)]));
   const cards = impact.fields.filter((field, i) => !alike.includes(field) && keys.indexOf(keys[i]!) === i);
+  const isSampled = group.examinedTraces < group.requests;
   const shareOf = (text: string, requests: number) => ({ text, selected: requests / group.requests });
   return (
     <div class="impact">
@@ -47,6 +48,7 @@ export function WhoIsHit({ impact, view: { since, start, end } }: { impact: Impa
         {group.roots.length > 1 && (
           <ShareCard
             title="Requests"
+            notes={isSampled ? [`estimated from ${count(group.examinedTraces, 'trace')}`] : []}
             values={group.roots.map(({ service, operation, requests }) => shareOf(`${service} ${operation}`, requests))}
           />
         )}
@@ -62,7 +64,7 @@ export function WhoIsHit({ impact, view: { since, start, end } }: { impact: Impa
         <ul class="messages" aria-label="The most frequent messages">
           {group.messages.map(({ text, count: times }) => (
             <li>
-              <b>{`${times.toLocaleString('en')} ×`}</b> {visible(text)}
+              <b>{`${about(isSampled, times.toLocaleString('en'))} ×`}</b> {visible(text)}
             </li>
           ))}
         </ul>

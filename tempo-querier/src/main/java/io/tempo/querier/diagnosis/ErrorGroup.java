@@ -220,6 +220,7 @@ final class ErrorGroup {
                 requests(Outcome.BACKGROUND),
                 lacksRoute() || requests(Outcome.BACKGROUND) == requests(),
                 Count.of(occurrences()).isEstimate(),
+                occurrences().size(),
                 trend,
                 counts,
                 Math.clamp(ends.getMin(), first, last),

@@ -10,7 +10,6 @@ import java.util.List;
  * @param incompleteRequests those that are in no group, because the span in which their error began
  *     has not arrived
  * @param estimated whether some of these figures come from the sample
- * @param sample the messages and roots of a group are estimates if it is sampled
  * @param groups new and growing ones first, then those that make requests fail, then the most
  *     frequent; noise last
  */
@@ -42,6 +41,8 @@ public record ErrorReport(
      * @param background traces with it that are no requests
      * @param noise whether it has only those, or is the group of the refusals without a route
      * @param estimated whether its numbers of requests come from the sample
+     * @param examinedTraces if these are fewer than its requests, its messages and roots are
+     *     estimates
      * @param trend "new", "growing", "peaked" or ""
      * @param counts requests in each step of the report
      * @param firstUnixMs when its first span ended; likewise {@code lastUnixMs}
@@ -67,6 +68,7 @@ public record ErrorReport(
             long background,
             boolean noise,
             boolean estimated,
+            int examinedTraces,
             String trend,
             List<Long> counts,
             long firstUnixMs,

@@ -16,6 +16,7 @@ final class ImpactSearch {
 
     private static final int EXAMPLES = 3;
     private static final int DISTINCTIVE_IN_TEXT = 3;
+    private static final int TRACES_OF_ROOT = 10;
 
     private final Population population;
     private final ErrorGroup group;
@@ -76,18 +77,11 @@ final class ImpactSearch {
 
     private static String text(
             ErrorReport.Group group, SampleSize sample, List<ErrorImpact.Field> fields) {
-        ErrorReport.Root root = group.roots().getFirst();
-        String share =
-                group.roots().size() == 1
-                        ? "all"
-                        : Figures.percent((double) root.requests() / group.requests());
         List<String> parts = new ArrayList<>();
         parts.add(
                 (group.estimated() ? "about " : "")
                         + Figures.count(group.requests(), "request")
-                        + (root.operation().isEmpty()
-                                ? ""
-                                : ", " + share + " " + root.operation()));
+                        + rootsOf(group));
         fields.stream()
                 .filter(ErrorImpact.Field::distinctive)
                 .map(ImpactSearch::text)
@@ -104,6 +98,27 @@ final class ImpactSearch {
                     .ifPresent(count -> parts.add((sample.sampled() ? "at least " : "") + count));
         }
         return String.join("; ", parts);
+    }
+
+    /** The most frequent root, unless a sample has it so seldom that it may lead by chance. */
+    private static String rootsOf(ErrorReport.Group group) {
+        ErrorReport.Root root = group.roots().getFirst();
+        if (root.operation().isEmpty()) {
+            return "";
+        }
+        if (group.roots().size() == 1) {
+            return ", all " + root.operation();
+        }
+        double share = (double) root.requests() / group.requests();
+        if (group.examinedTraces() >= group.requests()) {
+            return ", " + Figures.percent(share) + " " + root.operation();
+        }
+        return share * group.examinedTraces() < TRACES_OF_ROOT
+                ? ", at least " + group.roots().size() + " operations"
+                : ", about "
+                        + Figures.percent(Math.min(0.95, Math.round(20 * share) / 20.0))
+                        + " "
+                        + root.operation();
     }
 
     private static String text(ErrorImpact.Field field) {
