@@ -65,7 +65,7 @@ public final class Changes {
         List<WeightedTrace> both =
                 Stream.concat(now.traces().stream(), before.traces().stream()).toList();
         List<CallNode> nodes = Lists.transform(shown, one -> one.getFirst().nodes().getFirst());
-        rows = new TreeRows(tree, nodes, ServiceNames.of(source, current, both));
+        rows = new TreeRows(tree, nodes, ServiceNames.of(now.population(), both));
         warnings = ManyNames.warnings(now.population(), both, rows.services);
         for (List<Difference> ofOperation : shown) {
             findings.add(finding(ofOperation));

@@ -1,9 +1,11 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.census.Census;
 import io.tempo.core.census.CensusTaker;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.StratumMember;
@@ -17,6 +19,7 @@ import io.tempo.querier.job.TraceSubset.Copies;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,10 +36,7 @@ import java.util.function.ToIntFunction;
  */
 final class Drawing {
 
-    /**
-     * Of all strata together, beside the uniform sample. Each stratum has at least one, so of more
-     * strata only the {@link MajorErrors} are drawn.
-     */
+    /** Of all strata together, beside the uniform sample; more if the least of each need that. */
     static final int MAX_MEMBERS = 2400;
 
     private static final int MAX_LOOKUPS = 100;
@@ -46,6 +46,11 @@ final class Drawing {
     private static final int SMALL_STRATUM = 10;
 
     private static final int LEAST_MEMBERS = 50;
+
+    /**
+     * Strata without members may have this share of the traces, and leave the weights as they are.
+     */
+    private static final double MAX_MISSING = 0.05;
 
     private final Population population;
     private final Sample.Request request;
@@ -70,6 +75,7 @@ final class Drawing {
                 return new Sample(
                         population.isScanned() ? strata : completed(strata),
                         found,
+                        lucky(sizes),
                         population.census().plan(),
                         population.source().now());
             } catch (AnswerTooLargeException e) {
@@ -100,19 +106,48 @@ final class Drawing {
                 (isUniform ? chosen : wanted).add(all.first(size));
             }
         }
-        if (wanted.size() > MAX_MEMBERS) {
-            MajorErrors major = MajorErrors.of(population);
-            if (wanted.removeIf(one -> major.skips(one.stratum()))) {
-                population.skipsStrata();
-            }
-        }
+
         wanted.sort(Comparator.comparingInt(one -> one.members().size()));
         int left = MAX_MEMBERS / shrink;
         for (int i = 0; i < wanted.size(); i++) {
-            chosen.add(wanted.get(i).first(Math.max(1, left / (wanted.size() - i))));
+            boolean isMajor = population.major().has(wanted.get(i).stratum());
+            int least = isMajor ? Math.ceilDiv(RankScore.MIN_EVENTS, shrink) : 1;
+            chosen.add(wanted.get(i).first(Math.max(least, left / (wanted.size() - i))));
             left -= chosen.getLast().members().size();
         }
         return chosen;
+    }
+
+    /**
+     * A stratum has no member in the time range if its blocks had no room, or if the range is a
+     * small part of them. Where that is common, the strata that are no larger have theirs by luck.
+     */
+    private Set<Stratum> lucky(ToIntFunction<Stratum> sizes) {
+        Census census = population.census();
+        Set<Stratum> lucky = new HashSet<>();
+        for (Stratum.Kind kind : List.of(Stratum.Kind.ERROR, Stratum.Kind.ENTRY)) {
+            Map<Stratum, Tally> wanted =
+                    Map.copyOf(Maps.filterKeys(census.of(kind), one -> sizes.applyAsInt(one) > 0));
+            LongSummaryStatistics missing =
+                    wanted.values().stream()
+                            .filter(
+                                    one ->
+                                            one.members().stream()
+                                                    .map(StratumMember::second)
+                                                    .noneMatch(census.plan()::covers))
+                            .mapToLong(Tally::count)
+                            .summaryStatistics();
+            // A trace has many entries.
+            double all =
+                    Math.min(
+                            census.traces().count(),
+                            wanted.values().stream().mapToLong(Tally::count).sum());
+            if (missing.getSum() > MAX_MISSING * all) {
+                lucky.addAll(
+                        Maps.filterValues(wanted, one -> one.count() <= missing.getMax()).keySet());
+            }
+        }
+        return lucky;
     }
 
     private void search(List<StratumMember> members, Copies copies) throws InterruptedException {

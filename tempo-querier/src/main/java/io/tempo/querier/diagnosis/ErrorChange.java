@@ -27,49 +27,113 @@ final class ErrorChange {
     /** New errors matter even if they seem handled, since that verdict can be wrong. */
     private static final double HANDLED = 0.2;
 
+    private static final double MOST = 0.5;
+
     private ErrorChange() {}
+
+    /**
+     * The shares of an operation's calls in which errors begin.
+     *
+     * @param failed the difference between them that is due to errors which may fail requests
+     */
+    private record Shares(double before, double after, double failed) {
+
+        boolean areMore() {
+            return after > before;
+        }
+
+        boolean harm() {
+            return Math.abs(failed) >= Math.abs(after - before) / 2;
+        }
+
+        boolean matter() {
+            return Figures.differ(before, after, MIN_FACTOR)
+                    && (harm() || Math.abs(after - before) >= MIN_SHARE);
+        }
+    }
 
     /** The change of an operation's pooled nodes, if chance does not explain it. */
     static Optional<Difference> of(OperationNodes operation, Sides sides) {
-        OperationNodes nodes =
-                operation
-                        .where(node -> !node.allVisits(CURRENT).isEmpty())
-                        .where(
+        OperationNodes current = operation.where(node -> !node.allVisits(CURRENT).isEmpty());
+        if (current.nodes().isEmpty()) {
+            return Optional.empty();
+        }
+        if (sides.now().population().isCrowded()
+                && sides.counts().has(operation.first().operation())) {
+            // The samples may have the failed calls of an operation and none of the others.
+            return byCounts(operation, current, sides.counts())
+                    .or(
+                            () ->
+                                    bySamples(
+                                            current.where(
+                                                    node ->
+                                                            node.isOnBothSides(RankScore.MIN_EVENTS)
+                                                                    || isNewAndFails(node))));
+        }
+        return bySamples(
+                        current.where(
                                 node ->
                                         node.root().isOnBothSides(RankScore.MIN_VALUES)
-                                                || isNewAndFails(node));
-        Optional<Sides.Failures> counted = sides.failuresOf(operation.first().operation());
-        double before =
-                counted.map(Sides.Failures::before)
-                        .orElseGet(() -> share(nodes, BASELINE, Visit::isOrigin));
-        double after =
-                counted.map(Sides.Failures::after)
-                        .orElseGet(() -> share(nodes, CURRENT, Visit::isOrigin));
-        boolean more = after > before;
-        CallNode.Side worse = more ? CURRENT : BASELINE;
-        double failed =
-                counted.isPresent()
-                        ? (after - before) * shareOfFailures(nodes, worse, Visit::mayHarm)
-                        : share(nodes, CURRENT, Visit::mayHarm)
-                                - share(nodes, BASELINE, Visit::mayHarm);
-        boolean harms = Math.abs(failed) >= Math.abs(after - before) / 2;
-        if (!Figures.differ(before, after, MIN_FACTOR)
-                || (!harms && Math.abs(after - before) < MIN_SHARE)) {
+                                                || isNewAndFails(node)))
+                .or(() -> byCounts(operation, current, sides.counts()));
+    }
+
+    private static Optional<Difference> bySamples(OperationNodes nodes) {
+        Shares shares =
+                new Shares(
+                        share(nodes, BASELINE, Visit::isOrigin),
+                        share(nodes, CURRENT, Visit::isOrigin),
+                        share(nodes, CURRENT, Visit::mayHarm)
+                                - share(nodes, BASELINE, Visit::mayHarm));
+        return shares.matter() && isConfirmed(nodes, shares.areMore())
+                ? Optional.of(difference(nodes, shares, ""))
+                : Optional.empty();
+    }
+
+    /**
+     * The counts also have the errors that an operation only passes on, and those of traces that
+     * the query does not select. The samples must show that most of the change is neither.
+     */
+    private static Optional<Difference> byCounts(
+            OperationNodes all, OperationNodes current, CountedCalls counts) {
+        CountedCalls.Failures counted =
+                counts.changedFailures(all.first().operation()).orElse(null);
+        if (counted == null) {
             return Optional.empty();
         }
-        // The counts also have the errors that an operation only passes on.
-        boolean isConfirmed =
-                counted.isPresent()
-                        ? counted.get().differ()
-                                && shareOfFailures(nodes, worse, Visit::isOrigin) > 0.5
-                        : isConfirmed(nodes, more, sides);
-        if (!isConfirmed) {
-            return Optional.empty();
-        }
+        double change = counted.after() - counted.before();
+        CallNode.Side worse = change > 0 ? CURRENT : BASELINE;
+        Shares shares =
+                new Shares(
+                        counted.before(),
+                        counted.after(),
+                        change * shareOfFailures(all, worse, Visit::mayHarm));
+        double own = origins(all, CURRENT) - counted.growth() * origins(all, BASELINE);
+        boolean isOwn =
+                own / counted.excess() > MOST
+                        && shareOfFailures(all, worse, Visit::isOrigin) > MOST;
+        String scope = counts.areOfAllTraces() ? ", of its calls in all traces" : "";
+        return shares.matter() && isOwn
+                ? Optional.of(difference(current, shares, scope))
+                : Optional.empty();
+    }
+
+    /** The estimated number of the failed calls in which errors began. */
+    private static double origins(OperationNodes nodes, CallNode.Side side) {
+        return visits(nodes, side)
+                .filter(Visit::isOrigin)
+                .mapToDouble(visit -> visit.weight() * visit.calls().getFailed())
+                .sum();
+    }
+
+    private static Difference difference(OperationNodes nodes, Shares shares, String scope) {
+        double before = shares.before();
+        double after = shares.after();
+        boolean more = shares.areMore();
         List<Visit> changed =
                 visits(nodes, CURRENT)
                         .filter(visit -> visit.isOrigin() == more)
-                        .filter(visit -> !harms || visit.mayHarm() == more)
+                        .filter(visit -> !shares.harm() || visit.mayHarm() == more)
                         .toList();
         // Refusals must not hide the failures of the same operation.
         List<Visit> unrefused = changed.stream().filter(visit -> !isRefused(visit)).toList();
@@ -82,24 +146,22 @@ final class ErrorChange {
         boolean onlyRefuses = isNew && example.filter(ErrorChange::isRefused).isPresent();
         double harm =
                 Math.max(
-                        (onlyRefuses ? HANDLED : FAILURE) * Math.sqrt(Math.max(0, failed)),
+                        (onlyRefuses ? HANDLED : FAILURE) * Math.sqrt(Math.max(0, shares.failed())),
                         (more ? HANDLED : Difference.HARMLESS) * Math.abs(after - before));
-        return Optional.of(
-                new Difference(
-                        more ? Difference.Kind.ERRORS : Difference.Kind.FEWER_ERRORS,
-                        nodes.members(),
-                        nodes.service(),
-                        (isNew ? "new, " : Figures.percent(before) + " → ")
-                                + Figures.percent(after)
-                                + example.filter(Visit::isOrigin)
-                                        .map(ErrorChange::verb)
-                                        .orElse(" failed")
-                                + (hasBoth ? " or refused" : ""),
-                        before,
-                        after,
-                        0,
-                        harm * nodes.reach(node -> node.totalRequests(CURRENT)),
-                        example));
+        return new Difference(
+                more ? Difference.Kind.ERRORS : Difference.Kind.FEWER_ERRORS,
+                nodes.members(),
+                nodes.service(),
+                (isNew ? "new, " : Figures.percent(before) + " → ")
+                        + Figures.percent(after)
+                        + example.filter(Visit::isOrigin).map(ErrorChange::verb).orElse(" failed")
+                        + (hasBoth ? " or refused" : "")
+                        + scope,
+                before,
+                after,
+                0,
+                harm * nodes.reach(node -> node.totalRequests(CURRENT)),
+                example);
     }
 
     private static boolean isRefused(Visit visit) {
@@ -123,7 +185,7 @@ final class ErrorChange {
                         >= RankScore.MIN_EVENTS;
     }
 
-    private static boolean isConfirmed(OperationNodes nodes, boolean more, Sides sides) {
+    private static boolean isConfirmed(OperationNodes nodes, boolean more) {
         if (more && nodes.nodes().stream().anyMatch(ErrorChange::isNewAndFails)) {
             return true;
         }
@@ -145,30 +207,7 @@ final class ErrorChange {
         }
         long events = visits(nodes, more ? CURRENT : BASELINE).filter(Visit::isOrigin).count();
         return RankScore.hasEnoughEvents((double) events, (int) visits(nodes, CURRENT).count())
-                && (test.confirms(more ? 1 : -1, nodes.tests())
-                        || (more && outgrowsTraffic(nodes, sides)));
-    }
-
-    /**
-     * Whether the errors have grown more than the counted calls. The test of shares must estimate
-     * the calls, and so misses a small outage if few successes happen to be drawn.
-     */
-    private static boolean outgrowsTraffic(OperationNodes nodes, Sides sides) {
-        double exposure = sides.growthOf(nodes.first().operation());
-        return exposure > 0
-                && RankScore.growth(
-                                storedErrors(nodes, CURRENT),
-                                storedErrors(nodes, BASELINE),
-                                exposure)
-                        >= RankScore.significant(nodes.tests());
-    }
-
-    /** The weights of the errors add up to their counts. */
-    private static double storedErrors(OperationNodes nodes, CallNode.Side side) {
-        return visits(nodes, side)
-                .filter(Visit::isOrigin)
-                .mapToDouble(visit -> visit.request().stored())
-                .sum();
+                && test.confirms(more ? 1 : -1, nodes.tests());
     }
 
     private static Stream<Visit> visits(OperationNodes nodes, CallNode.Side side) {

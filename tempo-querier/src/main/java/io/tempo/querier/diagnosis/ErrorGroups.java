@@ -54,8 +54,7 @@ public final class ErrorGroups {
         incompleteRequests =
                 errors.countExamined(
                         request -> request.details().errors().stream().allMatch(passedOn));
-        UnaryOperator<String> services =
-                ServiceNames.of(population.source(), population.selection(), errors.traces());
+        UnaryOperator<String> services = ServiceNames.of(population, errors.traces());
         groups.forEach(group -> group.showServices(services));
         warnings = ManyNames.warnings(population, errors.traces(), services);
     }

@@ -3,19 +3,25 @@ package io.tempo.querier.diagnosis;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.cause.Outcome;
+import io.tempo.core.census.Census;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
-import io.tempo.core.names.Services;
 
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** The errors that a sample examines if there are thousands. */
-record MajorErrors(Set<Name> names) {
+/**
+ * How a sample is divided if there are many strata. The major errors always get several traces. Of
+ * a crowded kind, the other strata get none.
+ *
+ * @param crowded the kinds with more strata than a sample has traces
+ */
+record MajorErrors(Set<Name> names, Set<Kind> crowded) {
 
     /** More than a page lists of each. */
     private static final int HARMFUL = 150;
@@ -35,14 +41,21 @@ record MajorErrors(Set<Name> names) {
 
     /** Those that do most harm. */
     static MajorErrors of(Population population) {
-        return first(HARMFUL, counts(population, FAILURE_WEIGHT), population);
+        return new MajorErrors(
+                first(HARMFUL, counts(population.census(), FAILURE_WEIGHT), population),
+                crowdedIn(population));
     }
 
-    /** Those whose counts differ most between two sides, in standard deviations. */
+    /**
+     * Those whose counts differ most between two sides, beyond chance. Both sides need the same,
+     * since an error that only one of them draws would look like a change.
+     */
     static MajorErrors between(Population current, Population baseline) {
-        Map<Name, Double> now = counts(current, 1);
-        Map<Name, Double> before = counts(baseline, 1);
-        double exposure = traces(current) / traces(baseline);
+        Census later = current.censusBeside(baseline);
+        Census earlier = baseline.censusBeside(current);
+        Map<Name, Double> now = counts(later, 1);
+        Map<Name, Double> before = counts(earlier, 1);
+        double exposure = traces(later) / traces(earlier);
         Map<Name, Double> changes = new HashMap<>();
         for (Name one : Sets.union(now.keySet(), before.keySet())) {
             changes.put(
@@ -53,16 +66,25 @@ record MajorErrors(Set<Name> names) {
                                     before.getOrDefault(one, 0.0),
                                     exposure)));
         }
-        return first(CHANGED, changes, current);
+        changes.values().removeIf(score -> score < RankScore.significant(1));
+        return new MajorErrors(
+                first(CHANGED, changes, current),
+                Sets.union(crowdedIn(current), crowdedIn(baseline)));
     }
 
-    private static double traces(Population population) {
-        return (double) Math.max(1, population.census().count(Kind.TRACE));
+    private static Set<Kind> crowdedIn(Population population) {
+        return Stream.of(Kind.ERROR, Kind.ENTRY)
+                .filter(kind -> population.census().of(kind).size() > Drawing.MAX_MEMBERS)
+                .collect(Collectors.toSet());
     }
 
-    private static Map<Name, Double> counts(Population population, int failureWeight) {
+    private static double traces(Census census) {
+        return (double) Math.max(1, census.count(Kind.TRACE));
+    }
+
+    private static Map<Name, Double> counts(Census census, int failureWeight) {
         Map<Name, Double> counts = new HashMap<>();
-        for (var error : population.census().of(Kind.ERROR).entrySet()) {
+        for (var error : census.of(Kind.ERROR).entrySet()) {
             int weight = error.getKey().outcome() == Outcome.FAILED ? failureWeight : 1;
             counts.merge(
                     Name.of(error.getKey()),
@@ -73,23 +95,24 @@ record MajorErrors(Set<Name> names) {
     }
 
     /** If the query names a service, its own errors come first. */
-    private static MajorErrors first(int limit, Map<Name, Double> scores, Population population) {
-        Optional<String> service = population.selection().service();
+    private static Set<Name> first(int limit, Map<Name, Double> scores, Population population) {
+        Predicate<String> isNamed = population.selection().namedService();
         Comparator<Name> order =
-                Comparator.comparing(
-                                (Name one) ->
-                                        service.equals(Optional.of(Services.nameIn(one.service))))
+                Comparator.comparing((Name one) -> isNamed.test(one.service))
                         .thenComparingDouble(scores::get)
                         .thenComparingLong(Name::error);
-        return new MajorErrors(
-                scores.keySet().stream()
-                        .sorted(order.reversed())
-                        .limit(limit)
-                        .collect(Collectors.toSet()));
+        return scores.keySet().stream()
+                .sorted(order.reversed())
+                .limit(limit)
+                .collect(Collectors.toSet());
     }
 
-    /** Whether a stratum counts another error than these. */
+    boolean has(Stratum stratum) {
+        return stratum.kind() == Kind.ERROR && names.contains(Name.of(stratum));
+    }
+
+    /** Whether a sample of all strata does without this one. */
     boolean skips(Stratum stratum) {
-        return stratum.kind() == Kind.ERROR && !names.contains(Name.of(stratum));
+        return crowded.contains(stratum.kind()) && !has(stratum);
     }
 }

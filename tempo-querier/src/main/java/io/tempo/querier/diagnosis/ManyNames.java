@@ -24,12 +24,15 @@ final class ManyNames {
     /** A name that is in no more traces is too rare for any comparison. */
     private static final int RARE = 2;
 
+    private static final int SMALL_SAMPLE = 400;
+
     private ManyNames() {}
 
     static List<String> warnings(
             Population population, Collection<WeightedTrace> traces, UnaryOperator<String> shown) {
-        // In the few traces of a rare query, most statements of a large service occur once.
-        if (population.isRare()) {
+        // In a small sample, most statements of a large service occur once.
+        if (population.isRare()
+                || (traces.size() < SMALL_SAMPLE && SampleSize.of(traces).sampled())) {
             return List.of();
         }
         Map<String, Multiset<String>> names = new TreeMap<>();

@@ -21,7 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
@@ -41,16 +40,18 @@ final class Occurrences {
     /** Of the traces with errors, by their outcome. */
     private final Map<Outcome, Count> totals = new EnumMap<>(Outcome.class);
 
-    /** The errors that are not among the {@link MajorErrors}. */
+    /** The errors of which no trace was drawn, see {@link MajorErrors}. */
     private final Map<Stratum, Tally> skipped;
 
     Occurrences(Population population) throws InterruptedException {
         // After a scan, the members cost little more.
         int size = population.isScanned() ? Integer.MAX_VALUE : MEMBERS;
         var request = Sample.Request.of(population.selection().everything(), DetailsHint.ERRORS);
-        ToIntFunction<Stratum> sizes = stratum -> stratum.kind() == Stratum.Kind.ERROR ? size : 0;
+
         Sample sample =
-                population.isCounted() ? population.draw(sizes, request) : population.matches();
+                population.isCounted()
+                        ? population.draw(population.sizes(0, size, 0), request)
+                        : population.matches();
         for (Sample.Drawn drawn : sample.of(Stratum.Kind.ERROR)) {
             List<Occurrence> own =
                     drawn.members().stream()

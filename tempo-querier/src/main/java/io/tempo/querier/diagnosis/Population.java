@@ -11,7 +11,6 @@ import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.StratumMember;
 import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.names.Services;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.job.TraceSubset.Copies;
 
@@ -80,6 +79,12 @@ public final class Population {
 
     private static final int COUNTED_TRACES = 20_000;
 
+    /** The uniform sample of a range is too small with fewer traces, unless the range has few. */
+    private static final int LEAST_UNIFORM_TRACES = 200;
+
+    /** The same if its blocks are too large for a scan. */
+    private static final int LEAST_UNIFORM_TRACES_OF_LARGE = 30;
+
     /** What a census has counted. */
     private enum Basis {
         /** The parts of all traces. */
@@ -112,7 +117,7 @@ public final class Population {
     private Population everything;
     private Sample matches;
     private boolean lacksLookups;
-    private boolean skipsStrata;
+    private MajorErrors major;
 
     private Population(
             TraceSource source,
@@ -249,11 +254,21 @@ public final class Population {
         return sum > 0 && sum * sum >= least * (squares + missed * missed);
     }
 
+    /**
+     * The same traces; read from the blocks if the range is so small a part of them that the sample
+     * has few.
+     */
+    Population withUniformSample() throws InterruptedException {
+        Tally traces = census.traces();
+        int least =
+                source.isLarge(selection) ? LEAST_UNIFORM_TRACES_OF_LARGE : LEAST_UNIFORM_TRACES;
+        return isScanned() || traces.members().size() >= Math.min(least, traces.count() / 5.0)
+                ? this
+                : found();
+    }
+
     /** The same traces with an exact census, at a cost that grows with the data. */
-    Population scanned() throws InterruptedException {
-        if (isScanned()) {
-            return this;
-        }
+    private Population scanned() throws InterruptedException {
         Census exact = source.census(census.plan(), Optional.of(selection.query()));
         return counted(exact, Basis.SCANNED, Weights.NONE);
     }
@@ -276,6 +291,14 @@ public final class Population {
 
     public Census census() {
         return census;
+    }
+
+    /**
+     * The counts to compare with those of another population: of all traces, unless both are
+     * counted.
+     */
+    Census censusBeside(Population other) {
+        return isCounted() && other.isCounted() ? census : stored.census;
     }
 
     /** The census of the parts of all traces, whatever the query. */
@@ -331,16 +354,21 @@ public final class Population {
      * traces.
      */
     public ToIntFunction<Stratum> sizes(int traces, int errors, int entries) {
-        Optional<String> service = isCounted() ? Optional.empty() : selection.service();
-        Predicate<Stratum> isOwn =
-                one -> service.equals(Optional.of(Services.nameIn(one.service())));
-        boolean hasEntries = census.of(Kind.ENTRY).keySet().stream().anyMatch(isOwn);
+        Predicate<String> isNamed = selection.namedService();
+        Predicate<Stratum> isOwn = one -> !isCounted() && isNamed.test(one.service());
+        long own = census.of(Kind.ENTRY).keySet().stream().filter(isOwn).count();
+        boolean standIn = own > 0 && own <= Drawing.MAX_MEMBERS;
+        int ofError = errors > 0 && isRare() ? TESTED_MEMBERS + EXAMINED_TRACES : errors;
         return stratum ->
                 switch (stratum.kind()) {
-                    case TRACE -> hasEntries ? traces / 4 : traces;
-                    case ERROR ->
-                            errors > 0 && isRare() ? TESTED_MEMBERS + EXAMINED_TRACES : errors;
-                    case ENTRY -> !hasEntries ? entries : isOwn.test(stratum) ? traces / 4 : 0;
+                    case TRACE -> standIn ? traces / 4 : traces;
+                    case ENTRY -> {
+                        if (standIn) {
+                            yield isOwn.test(stratum) ? traces / 4 : 0;
+                        }
+                        yield major().skips(stratum) ? 0 : entries;
+                    }
+                    case ERROR -> major().skips(stratum) ? 0 : ofError;
                     case REQUEST, DOUBTFUL, INNER, ORPHAN, UNANSWERED -> 0;
                 };
     }
@@ -397,7 +425,7 @@ public final class Population {
     /** What could not be read so far, and what the census could not tell apart. */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>(source.unreadable());
-        if (skipsStrata
+        if (isCrowded()
                 || census.of(Kind.ERROR).keySet().stream()
                         .anyMatch(one -> one.operation().equals(Stratum.OTHER_OPERATIONS))) {
             warnings.add(
@@ -423,14 +451,23 @@ public final class Population {
         lacksLookups = true;
     }
 
-    /** Whether a sample has left out rare errors or operations, since there are thousands. */
-    public boolean hasSkippedStrata() {
-        return skipsStrata;
+    /** Whether its samples leave out rare errors or operations, since there are thousands. */
+    public boolean isCrowded() {
+        return !major().crowded().isEmpty();
     }
 
-    /** Notes that a sample does so. */
-    void skipsStrata() {
-        skipsStrata = true;
+    MajorErrors major() {
+        if (major == null) {
+            major = MajorErrors.of(this);
+        }
+        return major;
+    }
+
+    /** The same traces, whose samples favour other errors than those that do most harm. */
+    Population favouring(MajorErrors errors) {
+        Population same = counted(census, basis, weights);
+        same.major = errors;
+        return same;
     }
 
     /** Where the members are read: a scan has chosen them without regard to the stored copies. */

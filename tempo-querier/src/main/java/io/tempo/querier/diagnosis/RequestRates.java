@@ -40,7 +40,7 @@ final class RequestRates {
             double before = root.totalRequests(BASELINE) / then;
             double after = root.totalRequests(CURRENT) / now;
             // A sample may lack an operation that its side has counted.
-            double counted = sides.growthOf(root.operation()) * then / now;
+            double counted = sides.counts().growthOf(root.operation()) * then / now;
             if (Math.abs(RankScore.growth(later, earlier, now / then)) >= SIGNIFICANT
                     && (counted == 0 || Figures.differ(1, counted, MIN_FACTOR))
                     && Figures.differ(before, after, MIN_FACTOR)) {

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
@@ -22,9 +23,15 @@ import java.util.function.Predicate;
  * Some members of each stratum, and what a search has found of them.
  *
  * @param found the members that match the search
+ * @param lucky the strata that have members in the time range only by luck, unlike others of their
+ *     kind and size
  */
 public record Sample(
-        List<Drawn> strata, Map<TraceId, TraceMatch> found, CensusPlan plan, Instant now) {
+        List<Drawn> strata,
+        Map<TraceId, TraceMatch> found,
+        Set<Stratum> lucky,
+        CensusPlan plan,
+        Instant now) {
 
     /**
      * The search for a sample.
@@ -158,7 +165,12 @@ public record Sample(
         for (Drawn one : strata) {
             for (StratumMember member : one.members) {
                 if (plan.covers(member.second()) && found.containsKey(member.trace())) {
-                    weights.merge(member.trace(), one.weight(member), Math::min);
+                    // A lucky trace also stands for the strata that have none.
+                    double weight =
+                            lucky.contains(one.stratum)
+                                    ? one.factor / one.chance(member)
+                                    : one.weight(member);
+                    weights.merge(member.trace(), weight, Math::min);
                 }
             }
         }

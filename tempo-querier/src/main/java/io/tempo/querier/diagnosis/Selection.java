@@ -4,6 +4,7 @@ import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.names.Services;
 import io.tempo.core.traceql.ErrorConditions;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Operator;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -134,6 +136,12 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     /** Whether the query selects all traces. */
     public boolean isEverything() {
         return query.equals(ALL);
+    }
+
+    /** Tests whether the full name of a service is that of {@link #service}. */
+    Predicate<String> namedService() {
+        Optional<String> named = service();
+        return name -> named.equals(Optional.of(Services.nameIn(name)));
     }
 
     /** A {@code service.name} that each of the traces has, if the query says so. */

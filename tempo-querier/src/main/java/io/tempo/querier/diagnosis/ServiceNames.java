@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.census.Census;
 import io.tempo.core.census.CensusPlan;
-import io.tempo.core.census.Stratum;
+import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.names.Services;
 import io.tempo.core.tempopb.TraceCall;
 
@@ -20,8 +20,7 @@ final class ServiceNames {
     private ServiceNames() {}
 
     /** Asks for all services of the selection's time only if some of these have a namespace. */
-    static UnaryOperator<String> of(
-            TraceSource source, Selection selection, Collection<WeightedTrace> traces)
+    static UnaryOperator<String> of(Population population, Collection<WeightedTrace> traces)
             throws InterruptedException {
         Set<String> services =
                 traces.stream()
@@ -30,9 +29,13 @@ final class ServiceNames {
                         .collect(Collectors.toCollection(HashSet::new));
         traces.forEach(one -> services.add(one.name().service()));
         if (services.stream().anyMatch(Services::hasNamespace)) {
-            CensusPlan plan = selection.plan(selection.seconds(), Map.of(Stratum.Kind.ENTRY, 0));
-            Census entries = source.census(plan, Optional.empty());
-            entries.tallies().keySet().forEach(entry -> services.add(entry.service()));
+            Census census = population.storedCensus();
+            if (!census.plan().counts(Kind.ENTRY)) {
+                Selection range = population.selection();
+                CensusPlan plan = range.plan(range.seconds(), Map.of(Kind.ENTRY, 0));
+                census = population.source().census(plan, Optional.empty());
+            }
+            census.of(Kind.ENTRY).keySet().forEach(entry -> services.add(entry.service()));
         }
         return Services.shortener(services);
     }

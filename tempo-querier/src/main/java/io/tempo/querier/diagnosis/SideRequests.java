@@ -7,10 +7,7 @@ import com.google.common.collect.Lists;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.census.Census;
-import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
-import io.tempo.core.census.Tally;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.tempopb.TraceCall;
@@ -18,11 +15,9 @@ import io.tempo.core.tempopb.TraceCall;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /** The requests of one side of a comparison: its sample without the {@link Fragments}. */
@@ -35,13 +30,8 @@ final class SideRequests {
 
     private static final int TRACES_PER_OPERATION = 12;
 
-    /**
-     * The stored sample is too small if it has less than this part of the traces that are wanted.
-     */
-    private static final long LEAST_PART = 5;
-
     private final Population population;
-    private final Optional<Calibration> counts;
+
     private final List<WeightedTrace> all;
     private final List<WeightedTrace> traces;
     private final List<WeightedTrace> rests;
@@ -50,10 +40,9 @@ final class SideRequests {
     private final long storedTraces;
     private final SampleSize size;
 
-    private SideRequests(
-            Population population, Optional<Calibration> counts, List<WeightedTrace> all) {
+    private SideRequests(Population population, List<WeightedTrace> all) {
         this.population = population;
-        this.counts = counts;
+
         this.uniformShare = population.uniformShare();
         this.all = all;
         Predicate<WeightedTrace> isRest = isRest(all);
@@ -69,52 +58,29 @@ final class SideRequests {
     /** Counts a selection. */
     static Population count(TraceSource source, Selection selection) throws InterruptedException {
         Kind[] kinds = {Kind.TRACE, Kind.ERROR, Kind.ENTRY, Kind.INNER};
-        Population population = Population.of(source, selection, selection.seconds(), kinds);
-        Tally stored = population.census().traces();
-        // The range may be a small part of its blocks.
-        boolean isSmall = LEAST_PART * stored.members().size() < Math.min(TRACES, stored.count());
-        return isSmall ? population.scanned() : population;
+        return Population.of(source, selection, selection.seconds(), kinds).withUniformSample();
     }
 
-    /** Whether its errors and operations are too many for a sample to have a trace of each. */
-    static boolean isCrowded(Population population) {
-        Census census = population.census();
-        return census.of(Kind.ERROR).size() + census.of(Kind.ENTRY).size() > Drawing.MAX_MEMBERS;
-    }
-
-    /**
-     * Draws the sample of a side.
-     *
-     * @param only if present, the sample has these errors beside its uniform part, and nothing else
-     */
-    static SideRequests of(Population population, Optional<MajorErrors> only)
-            throws InterruptedException {
+    /** Draws the sample of a side. */
+    static SideRequests of(Population population) throws InterruptedException {
         int traces = population.isCounted() ? TRACES : 2 * TRACES;
-        ToIntFunction<Stratum> sizes =
-                population.sizes(traces, TRACES_PER_ERROR, TRACES_PER_OPERATION);
-        if (only.isPresent()) {
-            population.skipsStrata();
-            ToIntFunction<Stratum> few = population.sizes(traces, RankScore.MIN_EVENTS, 0);
-            sizes = stratum -> only.get().skips(stratum) ? 0 : few.applyAsInt(stratum);
-        }
         Selection tested =
                 population.isCounted()
                         ? population.selection().everything()
                         : population.selection();
         List<WeightedTrace> drawn =
-                population.draw(sizes, Sample.Request.of(tested, DetailsHint.CALLS)).traces();
-        if (!population.isCounted()) {
-            return new SideRequests(population, Optional.empty(), drawn);
+                population
+                        .draw(
+                                population.sizes(traces, TRACES_PER_ERROR, TRACES_PER_OPERATION),
+                                Sample.Request.of(tested, DetailsHint.CALLS))
+                        .traces();
+        if (isCalibrated(population)) {
+            OperationCounts counts = new OperationCounts(population.census());
+            drawn =
+                    new Calibration(withoutPartial(drawn, population.uniformShare()), counts)
+                            .traces();
         }
-        if (only.isPresent()) {
-            // Most operations have too few drawn traces for their weights to be corrected.
-            Calibration counts = new Calibration(List.of(), population.census());
-            return new SideRequests(population, Optional.of(counts), drawn);
-        }
-        Calibration counts =
-                new Calibration(
-                        withoutPartial(drawn, population.uniformShare()), population.census());
-        return new SideRequests(population, Optional.of(counts), counts.traces());
+        return new SideRequests(population, drawn);
     }
 
     /**
@@ -177,16 +143,13 @@ final class SideRequests {
     SideRequests without(SideRequests other) throws InterruptedException {
         Set<TraceId> theirs =
                 other.all.stream().map(WeightedTrace::id).collect(toCollection(HashSet::new));
-        boolean overlaps = population.selection().overlaps(other.population.selection());
-        if (overlaps) {
+        if (population.selection().overlaps(other.population.selection())) {
             theirs.addAll(
                     other.population.among(
                             Lists.transform(all, WeightedTrace::member), population.copies()));
         }
         return new SideRequests(
-                population,
-                counts.filter(_ -> !overlaps),
-                all.stream().filter(one -> !theirs.contains(one.id())).toList());
+                population, all.stream().filter(one -> !theirs.contains(one.id())).toList());
     }
 
     Population population() {
@@ -219,7 +182,7 @@ final class SideRequests {
                         .mapToDouble(WeightedTrace::weight)
                         .sum();
         double share = failed / Math.max(1, requests());
-        return population.hasSkippedStrata()
+        return population.isCrowded()
                 ? Double.parseDouble(Figures.number(share))
                 : Figures.rounded(share);
     }
@@ -234,17 +197,12 @@ final class SideRequests {
 
     /** Whether the weights of each operation's traces add up to its count. */
     boolean isCalibrated() {
-        return counts.isPresent() && !population.hasSkippedStrata();
+        return isCalibrated(population);
     }
 
-    /** The exact number of an operation's failed spans, if {@link #spansOf} is known. */
-    double failuresOf(Operation operation) {
-        return counts.map(known -> known.failuresOf(operation)).orElse(0.0);
-    }
-
-    /** The exact number of an operation's spans; 0 if that is not known. */
-    double spansOf(Operation operation) {
-        return counts.map(known -> known.spansOf(operation)).orElse(0.0);
+    /** Among thousands, most operations have too few traces for their weights to be corrected. */
+    private static boolean isCalibrated(Population population) {
+        return population.isCounted() && !population.isCrowded();
     }
 
     long storedTraces() {

@@ -136,7 +136,7 @@ public final class Incidents {
         List<Suspect> all = List.copyOf(open);
         // The traces of a rare query are read from the blocks, for each side again. Among
         // thousands of errors, chance alone provides more suspects than can be compared.
-        int most = population.isRare() || population.hasSkippedStrata() ? 1 : MAX_COMPARISONS;
+        int most = population.isRare() || population.isCrowded() ? 1 : MAX_COMPARISONS;
         for (int compared = 0; !open.isEmpty() && compared < most; compared++) {
             Period period = open.getFirst().period();
             List<Suspect> alike =

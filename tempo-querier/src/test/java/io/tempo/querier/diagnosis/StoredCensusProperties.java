@@ -12,8 +12,6 @@ import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 
 import io.opentelemetry.proto.trace.v1.Span;
-import io.tempo.core.census.Census;
-import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.map.MapBuilder;
@@ -183,140 +181,31 @@ class StoredCensusProperties {
     }
 
     @Example
-    void thousandsOfErrorsLeaveRoomForTheUniformSample() throws Exception {
-        SpanSource source = new SpanSource().add(NOW, 30_000, server("web", 1, server("stock", 1)));
-        for (int job = 0; job < 1500; job++) {
-            source.add(NOW, 2, server("web", 1, server("job" + job, 1).failing("broken")));
+    void aSmallPartOfALargeBlockIsComparedWithoutAScan() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 10; minute++) {
+            source.add(
+                    BEFORE + 60L * minute,
+                    4000,
+                    server("web", 1, server("stock", minute == 8 ? 50 : 1)));
         }
         source.inBlocks(_ -> 0);
+        long start = BEFORE + 8 * 60;
+        Selection before = Selection.of("", BEFORE, start - 1);
 
-        Census census =
-                source.ask(
-                        traces ->
-                                Population.of(traces, RANGE, 10, Kind.TRACE, Kind.ERROR).census());
+        // The stored sample has about 40 traces of a minute, and 7 of ten seconds.
+        for (int seconds : new int[] {60, 10}) {
+            Selection slow = Selection.of("", start, start + seconds - 1);
+            ChangeReport changes =
+                    source.ask(traces -> SpanSource.changes(traces, slow, before, false));
 
-        // Twice the root of the number of traces is 363.
-        assertThat(census.traces().members()).hasSizeBetween(300, 430);
-        assertThat(census.of(Kind.ERROR)).hasSize(1500);
-        assertThat(census.of(Kind.ERROR).values()).noneMatch(error -> error.members().isEmpty());
-    }
-
-    @Example
-    void ofThousandsOfErrorsThePagesExamineThoseThatDoMostHarm() throws Exception {
-        SpanSource source = new SpanSource();
-        for (long second : new long[] {BEFORE, NOW}) {
-            source.add(second, 10_000, server("web", 1).with("plan", "free"));
-            for (int job = 0; job < 3000; job++) {
-                SpanSource.Call handled = server("job" + job, 1).failing("broken");
-                source.add(second, 2, server("web", 1, handled).ok().with("plan", "free"));
-            }
+            assertThat(changes.findings())
+                    .extracting(ChangeReport.Finding::service, ChangeReport.Finding::kind)
+                    .containsExactly(tuple("stock", "slower"));
+            assertThat(changes.current().sample().traces()).isBetween(30, 200);
+            assertThat(changes.current().sample().total())
+                    .isCloseTo(4000L * seconds / 60, withinPercentage(2));
         }
-        source.add(
-                        NOW,
-                        900,
-                        server("web", 1, server("fraud", 1).failing("no model"))
-                                .failing("no model")
-                                .with("plan", "free"))
-                .add(NOW, 1, server("mailer", 1).failing("no such address"))
-                .inBlocks(
-                        one ->
-                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
-                                        / 50_000_000_000L);
-
-        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, RANGE, 10));
-        assertThat(errors.sample().traces()).isLessThan(500);
-        assertThat(errors.groups().subList(0, 2))
-                .extracting(ErrorReport.Group::service, ErrorReport.Group::failed)
-                .containsExactly(tuple("fraud", 900L), tuple("mailer", 1L));
-        assertThat(errors.groups().size() + errors.omittedGroups()).isEqualTo(3002);
-        assertThat(errors.failedRequests()).isEqualTo(901);
-        assertThat(errors.handledRequests()).isEqualTo(6000);
-        assertThat(errors.estimated()).isTrue();
-        assertThat(errors.warnings()).anyMatch(text -> text.contains("rare ones may be missing"));
-
-        Selection free =
-                Selection.of("{ span.plan = `free` }", RANGE.startSeconds(), RANGE.endSeconds());
-        RequestReport filtered = source.ask(traces -> Requests.count(traces, free, 10));
-        assertThat(filtered.requestsWithErrors()).isCloseTo(6900, withinPercentage(20));
-
-        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
-        ChangeReport changes =
-                source.ask(traces -> SpanSource.changes(traces, RANGE, before, false));
-        assertThat(changes.findings())
-                .extracting(ChangeReport.Finding::service)
-                .containsExactly("fraud");
-        assertThat(changes.current().sample().traces()).isLessThan(2000);
-    }
-
-    @Example
-    void aFrequentErrorAmongThousandsIsNotDescribedByOneTrace() throws Exception {
-        SpanSource source = new SpanSource().add(NOW, 10_000, server("web", 1));
-        for (int job = 0; job < 3000; job++) {
-            source.add(NOW, 1, server("web", 1, server("job" + job, 1).failing("broken")).ok());
-        }
-        for (int shop = 0; shop < 10; shop++) {
-            SpanSource.Call fraud = server("fraud", 1).failing("no model");
-            source.add(NOW, 50, server("shop" + shop, 1, fraud).failing("no model"));
-        }
-        source.inBlocks(_ -> 0);
-
-        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, RANGE, 10));
-
-        assertThat(errors.groups().getFirst().failed()).isEqualTo(500);
-        assertThat(errors.groups().getFirst().roots()).hasSizeGreaterThan(2);
-    }
-
-    @Example
-    void amongThousandsOfErrorsTheCountsSayWhichHaveChanged() throws Exception {
-        SpanSource source = new SpanSource();
-        for (long second : new long[] {BEFORE, NOW}) {
-            for (int job = 0; job < 2500; job++) {
-                SpanSource.Call call = server("job" + job, 1);
-                int failed = job != 7 ? 1 : second == NOW ? 50 : 10;
-                source.add(
-                                second,
-                                failed,
-                                server("web", 1, call.failing("broken")).failing("broken"))
-                        .add(second, job == 7 ? 100 - failed : 4, server("web", 1, call));
-            }
-        }
-        source.inBlocks(
-                one -> one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L);
-
-        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
-        ChangeReport changes =
-                source.ask(traces -> SpanSource.changes(traces, RANGE, before, false));
-
-        assertThat(changes.findings())
-                .extracting(
-                        ChangeReport.Finding::service,
-                        ChangeReport.Finding::before,
-                        ChangeReport.Finding::after)
-                .containsExactly(tuple("job7", 0.1, 0.5));
-        assertThat(Double.toString(changes.current().failedShare())).matches("0\\.[12]\\d?");
-    }
-
-    @Example
-    void operationsThatOnlyOneSampleHasAreNotNew() throws Exception {
-        SpanSource source = new SpanSource();
-        for (int job = 0; job < 1000; job++) {
-            SpanSource.Call call =
-                    server("job" + job, 1, SpanSource.Call.client("job" + job, 1).ok());
-            source.add(BEFORE, 42, call).add(NOW, job == 7 ? 600 : 42, call);
-        }
-        source.inBlocks(
-                one ->
-                        (one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 1_000_000_000
-                                        - BEFORE)
-                                / 25);
-
-        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
-        ChangeReport changes =
-                source.ask(traces -> SpanSource.changes(traces, RANGE, before, false));
-
-        assertThat(changes.findings())
-                .extracting(ChangeReport.Finding::service)
-                .containsExactly("job7");
     }
 
     @Example

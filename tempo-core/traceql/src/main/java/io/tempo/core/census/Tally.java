@@ -108,6 +108,10 @@ public final class Tally {
         while (members.size() > most && members.lastKey() >= leastShare) {
             limit = Math.min(limit, members.pollLastEntry().getKey());
         }
+        if (members.size() > most) {
+            // The share alone has chosen these, so it is their chance.
+            limit = Math.min(limit, leastShare);
+        }
     }
 
     /**

@@ -1,0 +1,251 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.SpanSource.Call.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import io.tempo.core.census.Census;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.querier.diagnosis.SpanSource.Call;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.stream.Collectors;
+
+/** The pages of a system with more errors or operations than a sample has traces. */
+class ThousandsOfErrorsTest {
+
+    private static final long BEFORE = 1000;
+    private static final long NOW = 1100;
+    private static final Selection RANGE = Selection.of("", NOW - 1, NOW + 99);
+    private static final Selection BASELINE = Selection.of("", BEFORE - 1, BEFORE + 98);
+
+    @Test
+    void thousandsOfErrorsLeaveRoomForTheUniformSample() throws Exception {
+        SpanSource source = new SpanSource().add(NOW, 30_000, server("web", 1, server("stock", 1)));
+        for (int job = 0; job < 1500; job++) {
+            source.add(NOW, 2, server("web", 1, server("job" + job, 1).failing("broken")));
+        }
+        source.inBlocks(_ -> 0);
+
+        Census census =
+                source.ask(
+                        traces ->
+                                Population.of(traces, RANGE, 10, Kind.TRACE, Kind.ERROR).census());
+
+        // Twice the root of the number of traces is 363.
+        assertThat(census.traces().members()).hasSizeBetween(300, 430);
+        assertThat(census.of(Kind.ERROR)).hasSize(1500);
+        assertThat(census.of(Kind.ERROR).values()).noneMatch(error -> error.members().isEmpty());
+    }
+
+    @Test
+    void ofThousandsOfErrorsThePagesExamineThoseThatDoMostHarm() throws Exception {
+        SpanSource source = new SpanSource();
+        for (long second : new long[] {BEFORE, NOW}) {
+            source.add(second, 10_000, server("web", 1).with("plan", "free"));
+            for (int job = 0; job < 3000; job++) {
+                Call handled = server("job" + job, 1).failing("broken");
+                source.add(second, 2, server("web", 1, handled).ok().with("plan", "free"));
+            }
+        }
+        source.add(
+                        NOW,
+                        900,
+                        server("web", 1, server("fraud", 1).failing("no model"))
+                                .failing("no model")
+                                .with("plan", "free"))
+                .add(NOW, 1, server("mailer", 1).failing("no such address"))
+                .inBlocks(
+                        one ->
+                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                        / 50_000_000_000L);
+
+        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, RANGE, 10));
+        assertThat(errors.sample().traces()).isLessThan(500);
+        assertThat(errors.groups().subList(0, 2))
+                .extracting(ErrorReport.Group::service, ErrorReport.Group::failed)
+                .containsExactly(tuple("fraud", 900L), tuple("mailer", 1L));
+        assertThat(errors.groups().size() + errors.omittedGroups()).isEqualTo(3002);
+        assertThat(errors.failedRequests()).isEqualTo(901);
+        assertThat(errors.handledRequests()).isEqualTo(6000);
+        assertThat(errors.estimated()).isTrue();
+        assertThat(errors.warnings()).anyMatch(text -> text.contains("rare ones may be missing"));
+
+        Selection free =
+                Selection.of("{ span.plan = `free` }", RANGE.startSeconds(), RANGE.endSeconds());
+        RequestReport filtered = source.ask(traces -> Requests.count(traces, free, 10));
+        assertThat(filtered.requestsWithErrors()).isCloseTo(6900, withinPercentage(20));
+
+        ChangeReport changes =
+                source.ask(traces -> SpanSource.changes(traces, RANGE, BASELINE, false));
+        assertThat(changes.findings())
+                .extracting(ChangeReport.Finding::service)
+                .containsExactly("fraud");
+        assertThat(changes.current().sample().traces()).isLessThan(2000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2399, 3000})
+    void aFrequentErrorIsNotDescribedByOneTrace(int jobs) throws Exception {
+        SpanSource source = new SpanSource().add(NOW, 10_000, server("web", 1));
+        for (int job = 0; job < jobs; job++) {
+            source.add(NOW, 1, server("web", 1, server("job" + job, 1).failing("broken")).ok());
+        }
+        for (int shop = 0; shop < 50; shop++) {
+            Call fraud = server("fraud", 1).failing("no model");
+            source.add(
+                    NOW,
+                    10,
+                    server("shop" + shop, 1, fraud)
+                            .named("buy" + (char) ('a' + shop % 25))
+                            .failing("no model"));
+        }
+        source.inBlocks(_ -> 0);
+
+        ErrorReport.Group fraud =
+                source.ask(traces -> ErrorGroups.report(traces, RANGE, 10)).groups().getFirst();
+
+        assertThat(fraud.failed()).isEqualTo(500);
+        assertThat(fraud.roots()).hasSizeGreaterThan(2);
+        assertThat(fraud.examinedTraces()).isBetween(5, 40);
+        // No root has more than 2%, which so few traces cannot tell.
+        assertThat(
+                        source.ask(traces -> ErrorGroups.impact(traces, RANGE, 10, fraud.id()))
+                                .orElseThrow()
+                                .text())
+                .matches("500 requests, at least [345] operations");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1100, 2450})
+    void theCountsSayWhichErrorsHaveChanged(int jobs) throws Exception {
+        Call ledger = server("ledger", 1);
+        SpanSource source =
+                jobs(jobs)
+                        .add(BEFORE, 10, request(ledger.failing("locked")))
+                        .add(BEFORE, 90, request(ledger))
+                        .add(NOW, 50, request(ledger.failing("locked")))
+                        .add(NOW, 50, request(ledger));
+
+        ChangeReport changes = changes(source, "{ }");
+
+        assertThat(changes.findings())
+                .extracting(
+                        ChangeReport.Finding::service,
+                        ChangeReport.Finding::before,
+                        ChangeReport.Finding::after)
+                .containsExactly(tuple("ledger", 0.1, 0.5));
+        // Two digits, unless all errors were drawn.
+        assertThat(Double.toString(changes.current().failedShare()))
+                .matches(jobs == 1100 ? "0\\.205\\d" : "0\\.[12]\\d?");
+    }
+
+    @Test
+    void aQueryHasTheChangesOfItsOwnErrorsAndNoOthers() throws Exception {
+        Call ledger = server("ledger", 1);
+        Call paid = server("api", 1, ledger).with("plan", "paid");
+        SpanSource source =
+                jobs(2450)
+                        .add(BEFORE, 10, request(ledger.failing("locked")))
+                        .add(BEFORE, 80, request(ledger))
+                        .add(NOW, 60, request(ledger.failing("locked")))
+                        .add(NOW, 30, request(ledger));
+        for (long second : new long[] {BEFORE, NOW}) {
+            source.add(second, 10, paid).add(second, 12_000, server("api", 1).with("plan", "paid"));
+        }
+
+        assertThat(changes(source, "{ span.plan = `free` }").findings())
+                .extracting(ChangeReport.Finding::text)
+                .containsExactly("ledger serve: 10% → 60% failed, of its calls in all traces");
+        assertThat(changes(source, "{ span.plan = `paid` }").findings()).isEmpty();
+    }
+
+    @Test
+    void errorsOfWhichAShortRangeHasNoTraceStillCountForItsShare() throws Exception {
+        SpanSource source = new SpanSource().add(NOW, 30_000, request(server("stock", 1)));
+        for (int job = 0; job < 500; job++) {
+            source.add(NOW, 60, request(server("job" + job, 1).failing("broken")));
+        }
+        source.inBlocks(_ -> 0);
+        Selection free = Selection.of("{ span.plan = `free` }", NOW + 20, NOW + 39);
+
+        ChangeReport changes =
+                source.ask(traces -> SpanSource.changes(traces, free, free.before(20), false));
+
+        assertThat(changes.current().failedShare()).isCloseTo(0.5, withinPercentage(15));
+        assertThat(changes.current().sample().total()).isCloseTo(20_000, withinPercentage(15));
+    }
+
+    @Test
+    void operationsOfWhichABlockHasNoTraceStillCountForTheirService() throws Exception {
+        SpanSource source = new SpanSource().add(NOW, 10_000, server("cdn", 1));
+        for (int route = 0; route < 2000; route++) {
+            String name =
+                    "GET /"
+                            + Integer.toString(route, 26)
+                                    .chars()
+                                    .mapToObj(
+                                            digit ->
+                                                    Character.toString(
+                                                            'a' + Character.digit(digit, 26)))
+                                    .collect(Collectors.joining());
+            source.add(NOW, 10, server("web", 1, server("stock", 1)).named(name));
+        }
+        source.inBlocks(_ -> 0);
+        Selection web = RANGE.withQuery("{ resource.service.name = `web` }");
+
+        assertThat(source.ask(traces -> Requests.count(traces, web, 10)).requests())
+                .isCloseTo(20_000, withinPercentage(15));
+    }
+
+    @Test
+    void operationsThatOnlyOneSampleHasAreNotNew() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int job = 0; job < 1000; job++) {
+            Call call = server("job" + job, 1, Call.client("job" + job, 1).ok());
+            source.add(BEFORE, 42, call).add(NOW, job == 7 ? 600 : 42, call);
+        }
+        source.inBlocks(
+                one ->
+                        (one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 1_000_000_000
+                                        - BEFORE)
+                                / 25);
+
+        ChangeReport changes =
+                source.ask(traces -> SpanSource.changes(traces, RANGE, BASELINE, false));
+
+        assertThat(changes.findings())
+                .extracting(ChangeReport.Finding::service)
+                .containsExactly("job7");
+    }
+
+    /** On both sides, each of so many jobs fails once and succeeds four times. */
+    private static SpanSource jobs(int jobs) {
+        SpanSource source = new SpanSource();
+        for (long second : new long[] {BEFORE, NOW}) {
+            for (int job = 0; job < jobs; job++) {
+                Call call = server("job" + job, 1);
+                source.add(second, 1, request(call.failing("broken")))
+                        .add(second, 4, request(call));
+            }
+        }
+        return source.inBlocks(
+                one -> one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L);
+    }
+
+    private static Call request(Call job) {
+        return server("web", 1, job).failing(job.error()).with("plan", "free");
+    }
+
+    private static ChangeReport changes(SpanSource source, String query) throws Exception {
+        return source.ask(
+                traces ->
+                        SpanSource.changes(
+                                traces, RANGE.withQuery(query), BASELINE.withQuery(query), false));
+    }
+}
