@@ -10,6 +10,8 @@ import io.tempo.core.columns.TraceTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.ToIntFunction;
@@ -30,10 +32,16 @@ public final class Census {
     private static final int MAX_MEMBERS = 100_000;
     private static final int STRATUM_BYTES = 400;
 
+    /** A stratum may keep so many members for each that it counts, less each halving. */
+    private static final double MEMBERS_PER_COUNT = 4;
+
     private final Map<Stratum, Tally> tallies = new LinkedHashMap<>();
     private final Multiset<Stratum.Kind> kinds = HashMultiset.create();
     private final Multiset<Stratum> messages = HashMultiset.create();
     private CensusPlan plan;
+
+    /** How often the members of each kind were halved. */
+    private final Multiset<Stratum.Kind> halvings = HashMultiset.create();
 
     /** An empty census. */
     public Census(CensusPlan plan) {
@@ -126,13 +134,48 @@ public final class Census {
     }
 
     /**
-     * Keeps half the members from now on, but at least one of each error.
+     * Keeps half the members from now on, but at least one of each error. Small strata give way
+     * first.
      *
-     * @param uniform whether those of the uniform sample are halved, or those of all other strata
+     * @param uniform whether those of the uniform sample are halved, or those of the kind that has
+     *     most others
      */
     public void halveMembers(boolean uniform) {
-        plan = plan.halved(uniform);
-        tallies.forEach((stratum, tally) -> trim(stratum.kind(), tally));
+        Stratum.Kind kind =
+                uniform
+                        ? Stratum.Kind.TRACE
+                        : Collections.max(
+                                EnumSet.complementOf(EnumSet.of(Stratum.Kind.TRACE)),
+                                Comparator.comparingLong(this::spareMembers));
+        plan = plan.halved(kind);
+        halvings.add(kind);
+        tallies.forEach(
+                (stratum, tally) -> {
+                    double byCount =
+                            stratum.kind() == Stratum.Kind.TRACE
+                                    ? 0
+                                    : Math.scalb(
+                                            MEMBERS_PER_COUNT * (double) tally.count(),
+                                            -halvings.count(stratum.kind()));
+                    tally.trim(
+                            Math.max(plan.membersOf(stratum.kind()), (int) byCount),
+                            plan.leastShare());
+                });
+    }
+
+    /** Those that halving can drop. */
+    private long spareMembers(Stratum.Kind kind) {
+        int least = CensusPlan.leastMembersOf(kind);
+        return of(kind).values().stream()
+                .mapToLong(
+                        one ->
+                                Math.max(
+                                        0,
+                                        one.memberCount()
+                                                - Math.max(
+                                                        least,
+                                                        one.membersBelow(plan.leastShare()))))
+                .sum();
     }
 
     /** Heap bytes, about. */

@@ -90,17 +90,21 @@ public record CensusPlan(
                 : members.getOrDefault(kind, 0);
     }
 
-    /** As {@link Census#halveMembers}. */
-    CensusPlan halved(boolean uniform) {
+    /** The members that halving leaves each stratum. */
+    static int leastMembersOf(Stratum.Kind kind) {
+        return kind == Stratum.Kind.ERROR ? 1 : 0;
+    }
+
+    /** With half the members of one kind. */
+    CensusPlan halved(Stratum.Kind kind) {
         Map<Stratum.Kind, Integer> fewer = new HashMap<>(members);
-        fewer.replaceAll(
-                (kind, count) -> {
-                    int least = kind == Stratum.Kind.ERROR ? Math.min(1, count) : 0;
-                    return (kind == Stratum.Kind.TRACE) == uniform
-                            ? Math.max(count / 2, least)
-                            : count;
-                });
+        fewer.computeIfPresent(
+                kind, (_, count) -> Math.max(count / 2, Math.min(count, leastMembersOf(kind))));
         return new CensusPlan(
-                startSecond, endSecond, stepSeconds, fewer, uniform ? leastShare / 2 : leastShare);
+                startSecond,
+                endSecond,
+                stepSeconds,
+                fewer,
+                kind == Stratum.Kind.TRACE ? leastShare / 2 : leastShare);
     }
 }
