@@ -24,9 +24,6 @@ final class Calibration {
     /** Counts that differ from a sample by more than this factor are not of the same spans. */
     private static final double MAX_CORRECTION = 4;
 
-    /** A sample often lacks an operation of which it is expected to have fewer traces. */
-    private static final double LEAST_EXPECTED = 2;
-
     /**
      * The spans that a trace stands for, by the weight with which it was drawn.
      *
@@ -94,8 +91,7 @@ final class Calibration {
         }
         double factor = left / estimate;
         // Traces that were drawn by luck also stand for the rare operations that were not.
-        // Errors are drawn for certain.
-        if (!spans.failed() && factor < 1 && factor * open.cardinality() < LEAST_EXPECTED) {
+        if (Sample.isLucky(factor, open.cardinality())) {
             return;
         }
         for (int trace = open.nextSetBit(0); trace >= 0; trace = open.nextSetBit(trace + 1)) {

@@ -119,6 +119,14 @@ final class CallNode {
         return total;
     }
 
+    /** How many requests a stored one stands for by its sampling threshold, on average. */
+    double adjustedCount() {
+        return allVisits()
+                .mapToDouble(visit -> visit.request().details().adjustedCount())
+                .average()
+                .orElse(1);
+    }
+
     double totalRequests(Side side) {
         return total(side, _ -> 1);
     }

@@ -33,7 +33,7 @@ public final class Changes {
     private static final int FEW_TRACES = 10;
 
     /** A smaller sample may lack what happens to one request in ten or twenty. */
-    private static final int SMALL_SAMPLE = 100;
+    private static final int SMALL_SAMPLE = 200;
 
     /** So many findings get queries of their own. */
     private static final int EXAMINED = 3;

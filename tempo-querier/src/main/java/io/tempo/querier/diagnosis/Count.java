@@ -25,6 +25,11 @@ public record Count(double value, double estimated) {
         return new Count(value + other.value, estimated + other.estimated);
     }
 
+    /** The same value, as an estimate. */
+    public Count marked() {
+        return new Count(value, Math.max(1, estimated));
+    }
+
     public boolean isEstimate() {
         return estimated >= 0.5;
     }

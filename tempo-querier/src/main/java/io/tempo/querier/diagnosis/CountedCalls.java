@@ -12,15 +12,29 @@ final class CountedCalls {
     private final OperationCounts before;
     private final boolean areOfAllTraces;
     private final boolean areComparable;
-    private final int tests;
 
-    /**
-     * The shares of an operation's spans that failed.
-     *
-     * @param growth its spans as a multiple of those of the baseline
-     * @param excess its current failures, less those that the share of the baseline would give
-     */
-    record Failures(double before, double after, double growth, double excess) {}
+    /** A figure of each side. */
+    record Both(double before, double now) {}
+
+    /** As {@link OperationCounts} has them of one operation. */
+    record Calls(Both spans, Both failures, Both origins) {
+
+        boolean areOnBothSides() {
+            return spans.before > 0 && spans.now > 0;
+        }
+
+        /**
+         * Tests the shares of the spans that have some errors, of which so many happen together.
+         */
+        RankScore test(Both errors, double perEvent) {
+            return new RankScore()
+                    .addShares(
+                            spans.now / perEvent,
+                            Math.min(1, errors.now / spans.now),
+                            spans.before / perEvent,
+                            Math.min(1, errors.before / spans.before));
+        }
+    }
 
     CountedCalls(SideRequests currentSide, SideRequests baselineSide) {
         Population current = currentSide.population();
@@ -32,7 +46,6 @@ final class CountedCalls {
         areComparable =
                 (currentSide.size().sampled() || baselineSide.size().sampled())
                         && !current.selection().overlaps(baseline.selection());
-        tests = current.storedCensus().tallies().size();
     }
 
     /** Whether the counts include spans that the queries do not select. */
@@ -40,39 +53,18 @@ final class CountedCalls {
         return areOfAllTraces;
     }
 
-    /**
-     * The selected spans of an operation as a multiple of the baseline's; 0 if that is not known.
-     */
-    double growthOf(Operation operation) {
-        return areOfAllTraces ? 0 : growth(operation);
-    }
-
-    /** Whether both sides have counted an operation. */
-    boolean has(Operation operation) {
-        return growth(operation) > 0;
-    }
-
-    private double growth(Operation operation) {
-        double usual = before.spansOf(operation);
-        return areComparable && usual > 0 ? now.spansOf(operation) / usual : 0;
-    }
-
-    /** Empty if chance explains their difference, or a side has not counted the operation. */
-    Optional<Failures> changedFailures(Operation operation) {
-        double growth = growth(operation);
-        double later = now.failuresOf(operation);
-        double earlier = before.failuresOf(operation);
-        boolean differ =
-                growth > 0
-                        && Math.abs(RankScore.growth(later, earlier, growth))
-                                >= RankScore.significant(tests);
-        return differ
-                ? Optional.of(
-                        new Failures(
-                                earlier / before.spansOf(operation),
-                                later / now.spansOf(operation),
-                                growth,
-                                later - growth * earlier))
-                : Optional.empty();
+    /** Empty if the counts add nothing to the samples, or do not have the operation. */
+    Optional<Calls> of(Operation operation) {
+        String service = operation.service();
+        Both spans = new Both(before.spansOf(operation), now.spansOf(operation));
+        boolean areKnown = now.tellsApart(service) && before.tellsApart(service);
+        if (!areComparable || !areKnown || spans.before + spans.now == 0) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Calls(
+                        spans,
+                        new Both(before.failuresOf(operation), now.failuresOf(operation)),
+                        new Both(before.originsOf(operation), now.originsOf(operation))));
     }
 }

@@ -18,8 +18,8 @@ import io.tempo.querier.job.TraceSubset.Copies;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,6 +38,9 @@ final class Drawing {
 
     /** Of all strata together, beside the uniform sample; more if the least of each need that. */
     static final int MAX_MEMBERS = 2400;
+
+    /** The major errors get at least their shares of so many, by their counts. */
+    private static final int MEMBERS_BY_COUNT = 1000;
 
     private static final int MAX_LOOKUPS = 100;
     private static final int LOOKUPS_PER_STRATUM = 2;
@@ -75,7 +78,7 @@ final class Drawing {
                 return new Sample(
                         population.isScanned() ? strata : completed(strata),
                         found,
-                        lucky(sizes),
+                        patchy(sizes),
                         population.census().plan(),
                         population.source().now());
             } catch (AnswerTooLargeException e) {
@@ -109,9 +112,14 @@ final class Drawing {
 
         wanted.sort(Comparator.comparingInt(one -> one.members().size()));
         int left = MAX_MEMBERS / shrink;
+        double errors = (double) population.census().count(Stratum.Kind.ERROR);
         for (int i = 0; i < wanted.size(); i++) {
-            boolean isMajor = population.major().has(wanted.get(i).stratum());
-            int least = isMajor ? Math.ceilDiv(RankScore.MIN_EVENTS, shrink) : 1;
+            int least = 1;
+            if (population.major().has(wanted.get(i).stratum())) {
+                int share =
+                        (int) (MEMBERS_BY_COUNT * (double) wanted.get(i).tally().count() / errors);
+                least = Math.ceilDiv(Math.max(RankScore.MIN_EVENTS, share), shrink);
+            }
             chosen.add(wanted.get(i).first(Math.max(least, left / (wanted.size() - i))));
             left -= chosen.getLast().members().size();
         }
@@ -120,34 +128,31 @@ final class Drawing {
 
     /**
      * A stratum has no member in the time range if its blocks had no room, or if the range is a
-     * small part of them. Where that is common, the strata that are no larger have theirs by luck.
+     * small part of them.
      */
-    private Set<Stratum> lucky(ToIntFunction<Stratum> sizes) {
+    private Set<Stratum.Kind> patchy(ToIntFunction<Stratum> sizes) {
         Census census = population.census();
-        Set<Stratum> lucky = new HashSet<>();
+        Set<Stratum.Kind> patchy = EnumSet.noneOf(Stratum.Kind.class);
         for (Stratum.Kind kind : List.of(Stratum.Kind.ERROR, Stratum.Kind.ENTRY)) {
-            Map<Stratum, Tally> wanted =
-                    Map.copyOf(Maps.filterKeys(census.of(kind), one -> sizes.applyAsInt(one) > 0));
-            LongSummaryStatistics missing =
-                    wanted.values().stream()
-                            .filter(
-                                    one ->
-                                            one.members().stream()
-                                                    .map(StratumMember::second)
-                                                    .noneMatch(census.plan()::covers))
-                            .mapToLong(Tally::count)
-                            .summaryStatistics();
+            double all = 0;
+            double missing = 0;
+            for (Tally one :
+                    Maps.filterKeys(census.of(kind), stratum -> sizes.applyAsInt(stratum) > 0)
+                            .values()) {
+                all += (double) one.count();
+                missing +=
+                        one.members().stream()
+                                        .map(StratumMember::second)
+                                        .anyMatch(census.plan()::covers)
+                                ? 0
+                                : (double) one.count();
+            }
             // A trace has many entries.
-            double all =
-                    Math.min(
-                            census.traces().count(),
-                            wanted.values().stream().mapToLong(Tally::count).sum());
-            if (missing.getSum() > MAX_MISSING * all) {
-                lucky.addAll(
-                        Maps.filterValues(wanted, one -> one.count() <= missing.getMax()).keySet());
+            if (missing > MAX_MISSING * Math.min((double) census.traces().count(), all)) {
+                patchy.add(kind);
             }
         }
-        return lucky;
+        return patchy;
     }
 
     private void search(List<StratumMember> members, Copies copies) throws InterruptedException {

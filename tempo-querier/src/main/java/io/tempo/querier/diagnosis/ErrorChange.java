@@ -4,10 +4,13 @@ import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
 import io.tempo.core.cause.Outcome;
+import io.tempo.querier.diagnosis.CountedCalls.Both;
+import io.tempo.querier.diagnosis.CountedCalls.Calls;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
@@ -55,27 +58,48 @@ final class ErrorChange {
     /** The change of an operation's pooled nodes, if chance does not explain it. */
     static Optional<Difference> of(OperationNodes operation, Sides sides) {
         OperationNodes current = operation.where(node -> !node.allVisits(CURRENT).isEmpty());
-        if (current.nodes().isEmpty()) {
-            return Optional.empty();
+        OperationNodes comparable =
+                current.where(
+                        node ->
+                                node.root().isOnBothSides(RankScore.MIN_VALUES)
+                                        || isNewAndFails(node));
+        Calls counted =
+                sides.counts()
+                        .of(operation.first().operation())
+                        .filter(Calls::areOnBothSides)
+                        .orElse(null);
+        if (counted == null || current.nodes().isEmpty()) {
+            return bySamples(comparable);
         }
-        if (sides.now().population().isCrowded()
-                && sides.counts().has(operation.first().operation())) {
-            // The samples may have the failed calls of an operation and none of the others.
-            return byCounts(operation, current, sides.counts())
-                    .or(
-                            () ->
-                                    bySamples(
-                                            current.where(
-                                                    node ->
-                                                            node.isOnBothSides(RankScore.MIN_EVENTS)
-                                                                    || isNewAndFails(node))));
-        }
-        return bySamples(
-                        current.where(
-                                node ->
-                                        node.root().isOnBothSides(RankScore.MIN_VALUES)
-                                                || isNewAndFails(node)))
-                .or(() -> byCounts(operation, current, sides.counts()));
+        boolean areOfAll = sides.counts().areOfAllTraces();
+        String scope = areOfAll ? ", of its calls in all traces" : "";
+        List<Optional<Difference>> changes =
+                List.of(byCounts(operation, current, counted, scope), bySamples(comparable));
+        // Only the samples have the shares within a query.
+        boolean samplesFirst = areOfAll && hasSuccesses(comparable);
+        // Both tests can mistake other errors for its own, or a sample without successes for an
+        // outage.
+        Both origins =
+                areOfAll
+                        ? new Both(
+                                total(operation, BASELINE, Visit::weight),
+                                total(operation, CURRENT, Visit::weight))
+                        : counted.origins();
+        RankScore own = counted.test(origins, operation.first().adjustedCount());
+        return (samplesFirst ? changes.reversed() : changes)
+                .stream()
+                        .flatMap(Optional::stream)
+                        .filter(change -> own.confirms(change.after() - change.before(), 1))
+                        .findFirst();
+    }
+
+    private static boolean hasSuccesses(OperationNodes nodes) {
+        Predicate<Visit> succeeded = visit -> visit.calls().getFailed() == 0;
+        long most =
+                Math.max(
+                        visits(nodes, CURRENT).filter(succeeded).count(),
+                        visits(nodes, BASELINE).filter(succeeded).count());
+        return most >= RankScore.MIN_EVENTS;
     }
 
     private static Optional<Difference> bySamples(OperationNodes nodes) {
@@ -95,35 +119,38 @@ final class ErrorChange {
      * the query does not select. The samples must show that most of the change is neither.
      */
     private static Optional<Difference> byCounts(
-            OperationNodes all, OperationNodes current, CountedCalls counts) {
-        CountedCalls.Failures counted =
-                counts.changedFailures(all.first().operation()).orElse(null);
-        if (counted == null) {
-            return Optional.empty();
-        }
-        double change = counted.after() - counted.before();
-        CallNode.Side worse = change > 0 ? CURRENT : BASELINE;
+            OperationNodes all, OperationNodes current, Calls counted, String scope) {
+        Both spans = counted.spans();
+        double before = counted.failures().before() / spans.before();
+        double after = counted.failures().now() / spans.now();
+        CallNode.Side worse = after > before ? CURRENT : BASELINE;
         Shares shares =
                 new Shares(
-                        counted.before(),
-                        counted.after(),
-                        change * shareOfFailures(all, worse, Visit::mayHarm));
-        double own = origins(all, CURRENT) - counted.growth() * origins(all, BASELINE);
+                        before,
+                        after,
+                        (after - before) * shareOfFailures(all, worse, Visit::mayHarm));
+        ToDoubleFunction<Visit> failures = visit -> visit.weight() * visit.calls().getFailed();
+        double own =
+                total(all, CURRENT, failures) / spans.now()
+                        - total(all, BASELINE, failures) / spans.before();
         boolean isOwn =
-                own / counted.excess() > MOST
+                own / (after - before) > MOST
                         && shareOfFailures(all, worse, Visit::isOrigin) > MOST;
-        String scope = counts.areOfAllTraces() ? ", of its calls in all traces" : "";
-        return shares.matter() && isOwn
+        // The failures of one stored trace are one event, whatever its loops and its threshold.
+        double perEvent =
+                total(all, worse, failures) / total(all, worse, visit -> visit.request().stored());
+        return shares.matter()
+                        && isOwn
+                        && counted.test(counted.failures(), perEvent)
+                                .confirms(after - before, all.tests())
                 ? Optional.of(difference(current, shares, scope))
                 : Optional.empty();
     }
 
-    /** The estimated number of the failed calls in which errors began. */
-    private static double origins(OperationNodes nodes, CallNode.Side side) {
-        return visits(nodes, side)
-                .filter(Visit::isOrigin)
-                .mapToDouble(visit -> visit.weight() * visit.calls().getFailed())
-                .sum();
+    /** The sum of a figure over the visits in which an error began. */
+    private static double total(
+            OperationNodes nodes, CallNode.Side side, ToDoubleFunction<Visit> figure) {
+        return visits(nodes, side).filter(Visit::isOrigin).mapToDouble(figure).sum();
     }
 
     private static Difference difference(OperationNodes nodes, Shares shares, String scope) {

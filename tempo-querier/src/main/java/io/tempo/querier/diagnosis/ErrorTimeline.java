@@ -1,5 +1,8 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+
 import io.tempo.core.census.Census;
 import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.CensusTaker;
@@ -57,8 +60,13 @@ final class ErrorTimeline {
     ErrorReport.Group describe(ErrorGroup group) {
         double[] counts = new double[requests.length];
         double[] stored = new double[requests.length];
+        Multiset<Sample.Drawn> matches = HashMultiset.create();
+        group.occurrences().forEach(one -> matches.add(one.drawn()));
         for (ErrorGroup.Occurrence one : group.occurrences()) {
-            double[] shares = shares(one);
+            boolean areAll =
+                    population.isCounted()
+                            || matches.count(one.drawn()) == one.drawn().members().size();
+            double[] shares = shares(one, areAll);
             for (int step = 0; step < counts.length; step++) {
                 counts[step] += shares[step] * one.weight();
                 stored[step] += shares[step] * one.request().stored();
@@ -71,12 +79,13 @@ final class ErrorTimeline {
     }
 
     /**
-     * When the errors happened that one stands for: as all of its stratum did, if these were
-     * counted.
+     * When the errors happened that one stands for.
+     *
+     * @param areAll whether the selection has all of its stratum, as far as the sample shows
      */
-    private double[] shares(ErrorGroup.Occurrence one) {
+    private double[] shares(ErrorGroup.Occurrence one, boolean areAll) {
         Tally tally = one.drawn().tally();
-        if (population.isCounted() && !one.drawn().isComplete()) {
+        if (areAll && !one.drawn().isComplete()) {
             return Arrays.stream(tally.bySteps(requests.length))
                     .map(count -> count / (double) tally.count())
                     .toArray();

@@ -88,6 +88,8 @@ final class ImpactSearch {
                 .distinct()
                 .limit(DISTINCTIVE_IN_TEXT)
                 .forEach(parts::add);
+        // Attributes are read on the paths of the examples.
+        boolean isLowerBound = sample.sampled() || group.roots().size() > EXAMPLES;
         for (FieldRole role : List.of(FieldRole.TENANT, FieldRole.USER, FieldRole.POD)) {
             fields.stream()
                     .filter(field -> field.role().equals(role.word()))
@@ -95,7 +97,7 @@ final class ImpactSearch {
                     .findFirst()
                     .filter(field -> !field.distinctive() || field.distinct() > 1)
                     .map(field -> Figures.count(field.distinct(), role.word()))
-                    .ifPresent(count -> parts.add((sample.sampled() ? "at least " : "") + count));
+                    .ifPresent(count -> parts.add((isLowerBound ? "at least " : "") + count));
         }
         return String.join("; ", parts);
     }
@@ -107,7 +109,9 @@ final class ImpactSearch {
             return "";
         }
         if (group.roots().size() == 1) {
-            return ", all " + root.operation();
+            boolean isKnown =
+                    group.examinedTraces() >= Math.min(group.requests(), RankScore.MIN_EVENTS);
+            return isKnown ? ", all " + root.operation() : "";
         }
         double share = (double) root.requests() / group.requests();
         if (group.examinedTraces() >= group.requests()) {

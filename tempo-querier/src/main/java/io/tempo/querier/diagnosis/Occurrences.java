@@ -20,7 +20,9 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -52,6 +54,12 @@ final class Occurrences {
                 population.isCounted()
                         ? population.draw(population.sizes(0, size, 0), request)
                         : population.matches();
+        // A query may have many traces of a stratum, and none of its members.
+        Set<Stratum> sampled =
+                sample.of(Stratum.Kind.ERROR).stream()
+                        .filter(one -> !one.isComplete())
+                        .map(one -> one.stratum().errorOnly())
+                        .collect(Collectors.toSet());
         for (Sample.Drawn drawn : sample.of(Stratum.Kind.ERROR)) {
             List<Occurrence> own =
                     drawn.members().stream()
@@ -60,7 +68,11 @@ final class Occurrences {
             boolean areAll = population.isCounted() && own.size() == drawn.members().size();
             boolean isExact =
                     drawn.stratum().adjustedCount() == 1
-                            && (drawn.isComplete() || (areAll && areAlike(own)));
+                            && ((drawn.isComplete()
+                                            && (population.isCounted()
+                                                    || !sampled.contains(
+                                                            drawn.stratum().errorOnly())))
+                                    || (areAll && areAlike(own)));
             own.forEach(one -> all.add(new Occurrence(one.request(), one.error(), drawn, isExact)));
         }
         all.stream()

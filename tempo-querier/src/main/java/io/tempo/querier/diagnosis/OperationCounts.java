@@ -3,11 +3,14 @@ package io.tempo.querier.diagnosis;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.census.Census;
 import io.tempo.core.census.Stratum;
+import io.tempo.core.census.Stratum.Kind;
+import io.tempo.core.census.Tally;
 
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The spans of each operation, and its failed ones, with those that sampling has dropped. Spans are
@@ -19,24 +22,34 @@ final class OperationCounts {
     record Spans(String service, String operation, boolean failed) {}
 
     private final Map<Spans, Double> counts = new HashMap<>();
+    private final Set<String> uncounted = new HashSet<>();
+    private final Map<Spans, Double> origins = new HashMap<>();
 
     /** Without the services of which the census does not tell all operations apart. */
     OperationCounts(Census census) {
-        Set<String> uncounted = new HashSet<>();
-        for (Stratum one : census.tallies().keySet()) {
-            if (one.kind() != Stratum.Kind.ENTRY && one.kind() != Stratum.Kind.INNER) {
-                continue;
-            }
-            if (one.operation().equals(Stratum.OTHER_OPERATIONS)) {
-                uncounted.add(one.service());
-            } else {
-                boolean failed = one.outcome() != Outcome.NO_ERRORS;
-                double spans = (double) census.tallies().get(one).count() * one.adjustedCount();
-                counts.merge(new Spans(one.service(), one.operation(), failed), spans, Double::sum);
+        census.tallies().forEach(this::add);
+        counts.keySet().removeIf(spans -> !tellsApart(spans.service));
+    }
+
+    private void add(Stratum stratum, Tally tally) {
+        Spans spans =
+                new Spans(
+                        stratum.service(),
+                        stratum.operation(),
+                        stratum.outcome() != Outcome.NO_ERRORS);
+        double count = (double) tally.count() * stratum.adjustedCount();
+        if (stratum.kind() == Kind.ERROR) {
+            origins.merge(spans, count, Double::sum);
+        } else if (stratum.kind() == Kind.ENTRY || stratum.kind() == Kind.INNER) {
+            counts.merge(spans, count, Double::sum);
+            if (stratum.operation().equals(Stratum.OTHER_OPERATIONS)) {
+                uncounted.add(stratum.service());
             }
         }
-        counts.keySet()
-                .removeIf(spans -> uncounted.contains(spans.service) || uncounted.contains(""));
+    }
+
+    boolean tellsApart(String service) {
+        return !uncounted.contains(service) && !uncounted.contains("");
     }
 
     /** 0 if they were not counted; likewise in the other methods. */
@@ -50,5 +63,22 @@ final class OperationCounts {
 
     double failuresOf(Operation operation) {
         return of(new Spans(operation.service(), operation.name(), true));
+    }
+
+    /**
+     * The parts of traces in which an error began there; its failures if the errors are too many to
+     * tell apart.
+     */
+    double originsOf(Operation operation) {
+        boolean areLumped =
+                Stream.of(operation.service(), "")
+                        .anyMatch(
+                                service ->
+                                        origins.containsKey(
+                                                new Spans(
+                                                        service, Stratum.OTHER_OPERATIONS, true)));
+        return areLumped
+                ? failuresOf(operation)
+                : origins.getOrDefault(new Spans(operation.service(), operation.name(), true), 0.0);
     }
 }

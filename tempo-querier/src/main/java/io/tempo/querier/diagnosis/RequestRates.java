@@ -4,10 +4,12 @@ import static io.tempo.querier.diagnosis.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.CallNode.Side.CURRENT;
 
 import io.tempo.core.census.Tally;
+import io.tempo.querier.diagnosis.CountedCalls.Both;
 import io.tempo.querier.diagnosis.Difference.Kind;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Finds root operations that are requested much more or less often than at another time. */
 final class RequestRates {
@@ -33,16 +35,23 @@ final class RequestRates {
         }
         List<Difference> found = new ArrayList<>();
         for (CallNode root : tree.nodes().stream().filter(CallNode::isRoot).toList()) {
-            // A root that one side has drawn only for a rare error says nothing about its others.
-            double seen = Math.min(share(root, CURRENT, current), share(root, BASELINE, baseline));
-            double later = seen * root.totalRequests(CURRENT);
-            double earlier = seen * root.totalRequests(BASELINE);
-            double before = root.totalRequests(BASELINE) / then;
-            double after = root.totalRequests(CURRENT) / now;
             // A sample may lack an operation that its side has counted.
-            double counted = sides.counts().growthOf(root.operation()) * then / now;
-            if (Math.abs(RankScore.growth(later, earlier, now / then)) >= SIGNIFICANT
-                    && (counted == 0 || Figures.differ(1, counted, MIN_FACTOR))
+            Optional<Both> counted =
+                    sides.counts()
+                            .of(root.operation())
+                            .map(CountedCalls.Calls::spans)
+                            .filter(_ -> !sides.counts().areOfAllTraces());
+            double later = counted.map(Both::now).orElse(root.totalRequests(CURRENT));
+            double earlier = counted.map(Both::before).orElse(root.totalRequests(BASELINE));
+            // A root that one side has drawn only for a rare error says nothing about its others.
+            double seen =
+                    counted.isPresent()
+                            ? 1 / root.adjustedCount()
+                            : Math.min(
+                                    share(root, CURRENT, current), share(root, BASELINE, baseline));
+            double before = earlier / then;
+            double after = later / now;
+            if (Math.abs(RankScore.growth(seen * later, seen * earlier, now / then)) >= SIGNIFICANT
                     && Figures.differ(before, after, MIN_FACTOR)) {
                 found.add(
                         new Difference(
@@ -60,20 +69,11 @@ final class RequestRates {
         return found;
     }
 
-    /**
-     * The share of the requests that was seen: all stored ones if they were counted, else the drawn
-     * ones.
-     */
+    /** The share of the requests that was drawn. */
     private static double share(CallNode root, CallNode.Side side, SideRequests traffic) {
-        double seen =
-                traffic.isCalibrated()
-                        ? root.total(side, visit -> 1 / visit.request().details().adjustedCount())
-                        : root.requests(side);
-        double all =
-                traffic.isCalibrated() ? (double) traffic.storedTraces() : traffic.size().traces();
-        return seen > 0
-                ? seen / root.totalRequests(side)
-                : Math.max(1, all) / Math.max(1, traffic.requests());
+        return root.requests(side) > 0
+                ? root.requests(side) / root.totalRequests(side)
+                : Math.max(1, traffic.size().traces()) / Math.max(1, traffic.requests());
     }
 
     /** The time range of a side, cut at the present; the earlier one also where its data begins. */

@@ -23,15 +23,16 @@ import java.util.function.Predicate;
  * Some members of each stratum, and what a search has found of them.
  *
  * @param found the members that match the search
- * @param lucky the strata that have members in the time range only by luck, unlike others of their
- *     kind and size
+ * @param patchy the kinds of which many strata have no member in the time range
  */
 public record Sample(
         List<Drawn> strata,
         Map<TraceId, TraceMatch> found,
-        Set<Stratum> lucky,
+        Set<Stratum.Kind> patchy,
         CensusPlan plan,
         Instant now) {
+
+    private static final double LEAST_EXPECTED = 2;
 
     /**
      * The search for a sample.
@@ -151,6 +152,16 @@ public record Sample(
         return settled.members.isEmpty() ? all : settled;
     }
 
+    /**
+     * Whether a sample would often lack the traces that it has of something, so that its count must
+     * not lower their weights.
+     *
+     * @param correction the count as a multiple of their weights
+     */
+    static boolean isLucky(double correction, int traces) {
+        return correction < 1 && correction * traces < LEAST_EXPECTED;
+    }
+
     /** The drawn strata of a kind. */
     public List<Drawn> of(Stratum.Kind kind) {
         return strata.stream().filter(one -> one.stratum.kind() == kind).toList();
@@ -165,11 +176,11 @@ public record Sample(
         for (Drawn one : strata) {
             for (StratumMember member : one.members) {
                 if (plan.covers(member.second()) && found.containsKey(member.trace())) {
-                    // A lucky trace also stands for the strata that have none.
-                    double weight =
-                            lucky.contains(one.stratum)
-                                    ? one.factor / one.chance(member)
-                                    : one.weight(member);
+                    // A trace that was drawn by luck also stands for the strata that have none.
+                    boolean isLucky =
+                            patchy.contains(one.stratum.kind())
+                                    && isLucky(one.scale, one.members.size());
+                    double weight = isLucky ? one.factor / one.chance(member) : one.weight(member);
                     weights.merge(member.trace(), weight, Math::min);
                 }
             }

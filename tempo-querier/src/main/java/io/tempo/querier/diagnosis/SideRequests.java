@@ -74,7 +74,8 @@ final class SideRequests {
                                 population.sizes(traces, TRACES_PER_ERROR, TRACES_PER_OPERATION),
                                 Sample.Request.of(tested, DetailsHint.CALLS))
                         .traces();
-        if (isCalibrated(population)) {
+        // Among thousands, most operations have too few traces for their weights to be corrected.
+        if (population.isCounted() && !population.isCrowded()) {
             OperationCounts counts = new OperationCounts(population.census());
             drawn =
                     new Calibration(withoutPartial(drawn, population.uniformShare()), counts)
@@ -193,16 +194,6 @@ final class SideRequests {
      */
     private static boolean mayLackParts(WeightedTrace one, double uniformShare) {
         return TraceOrder.shareUpTo(one.id()) > uniformShare;
-    }
-
-    /** Whether the weights of each operation's traces add up to its count. */
-    boolean isCalibrated() {
-        return isCalibrated(population);
-    }
-
-    /** Among thousands, most operations have too few traces for their weights to be corrected. */
-    private static boolean isCalibrated(Population population) {
-        return population.isCounted() && !population.isCrowded();
     }
 
     long storedTraces() {

@@ -1,5 +1,8 @@
 package io.tempo.querier.map;
 
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
+
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.census.Stratum;
@@ -17,6 +20,7 @@ import io.tempo.querier.diagnosis.WeightedTrace;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
@@ -45,9 +50,11 @@ final class SampledCalls {
             " | select(%s, %s, %s, kind)".formatted(CallGroup.FIELDS, PARENT, OWN_OUTCOME);
 
     private final Sample sample;
+    private final boolean isCounted;
 
     private SampledCalls(Population population, ToIntFunction<Stratum> sizes)
             throws InterruptedException {
+        isCounted = population.isCounted();
         Selection spans = SpanQueries.where(population.selection(), "true", SELECT);
         var details = Optional.of(DetailsHint.ERRORS);
         sample =
@@ -75,7 +82,7 @@ final class SampledCalls {
         for (WeightedTrace one : sample.traces()) {
             for (SpanMatch span : spans(one.trace()).toList()) {
                 if (sample.plan().covers(TimeUnit.NANOSECONDS.toSeconds(span.startNanos()))) {
-                    visitor.accept(span, Count.of(one.weight(), one.weight() == 1));
+                    visitor.accept(span, Count.of(one.weight(), isCounted && one.weight() == 1));
                 }
             }
         }
@@ -92,14 +99,61 @@ final class SampledCalls {
             unanswered.put(List.of(stratum.service(), stratum.operation(), wordOf(stratum)), drawn);
         }
         List<CallGroup> groups = new ArrayList<>();
+        // A sample that does not have all calls of a stratum only estimates which ends they have.
+        Set<List<String>> sampledCallers = new HashSet<>();
+        Set<List<String>> sampledCallees = new HashSet<>();
         for (CallGroup group : counted) {
             Sample.Drawn drawn =
                     unanswered.get(
                             List.of(group.caller(), group.target().text(), group.outcome().word()));
-            groups.addAll(drawn == null ? List.of(group) : divided(group, sample.settled(drawn)));
+            List<CallGroup> shares =
+                    drawn == null ? List.of(group) : divided(group, sample.settled(drawn));
+            if (drawn != null
+                    && !drawn.isComplete()
+                    && shares.stream().anyMatch(CallGroup::isAnswered)) {
+                sampledCallers.add(callerEnd(group));
+            }
+            groups.addAll(shares);
         }
-        sample.of(Kind.ORPHAN).forEach(drawn -> groups.addAll(uncounted(sample.settled(drawn))));
+        for (Sample.Drawn drawn : sample.of(Kind.ORPHAN)) {
+            List<CallGroup> calls = uncounted(sample.settled(drawn));
+            if (!drawn.isComplete()) {
+                calls.forEach(call -> sampledCallees.add(calleeEnd(call)));
+            }
+            groups.addAll(calls);
+        }
+        markChoices(groups, sampledCallers, SampledCalls::callerEnd, CallGroup::callee);
+        markChoices(groups, sampledCallees, SampledCalls::calleeEnd, CallGroup::caller);
         return groups;
+    }
+
+    /** Marks the calls at some ends as estimates, where they have several other ends. */
+    private static void markChoices(
+            List<CallGroup> groups,
+            Set<List<String>> ends,
+            Function<CallGroup, List<String>> end,
+            Function<CallGroup, String> otherEnd) {
+        SetMultimap<List<String>, String> others = HashMultimap.create();
+        groups.stream()
+                .filter(one -> one.isAnswered() && ends.contains(end.apply(one)))
+                .forEach(one -> others.put(end.apply(one), otherEnd.apply(one)));
+        groups.replaceAll(
+                one ->
+                        one.isAnswered() && others.get(end.apply(one)).size() > 1
+                                ? one.with(one.calls().marked(), one)
+                                : one);
+    }
+
+    private static List<String> callerEnd(CallGroup group) {
+        return List.of(group.caller(), addressOf(group));
+    }
+
+    private static List<String> calleeEnd(CallGroup group) {
+        return List.of(group.callee(), addressOf(group));
+    }
+
+    private static String addressOf(CallGroup group) {
+        return group.target().name() + group.target().rpcService();
     }
 
     private static String wordOf(Stratum stratum) {
@@ -159,8 +213,7 @@ final class SampledCalls {
 
     /** A call is counted without its answer if it names its target, or has an error. */
     private static boolean isCountedAtCaller(TraceMatch trace, SpanMatch answer) {
-        var targets = callsOf(answer).filter(CallGroup::isAnswered).map(CallGroup::target);
-        if (targets.anyMatch(target -> !(target.name() + target.rpcService()).isEmpty())) {
+        if (callsOf(answer).anyMatch(call -> call.isAnswered() && !addressOf(call).isEmpty())) {
             return true;
         }
         String parent = text(answer, PARENT);

@@ -11,6 +11,8 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.TraceColumns;
+import io.tempo.querier.map.MapBuilder;
+import io.tempo.querier.map.ServiceMap;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -206,6 +208,16 @@ final class SpanSource {
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }
+    }
+
+    ServiceMap map(Selection selection) throws IOException, InterruptedException {
+        return ask(
+                traces -> {
+                    MapBuilder map = new MapBuilder(traces, selection);
+                    map.addCalls(traces.now());
+                    map.addLinks();
+                    return map.build();
+                });
     }
 
     static ChangeReport changes(

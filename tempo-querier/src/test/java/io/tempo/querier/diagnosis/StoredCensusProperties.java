@@ -14,7 +14,6 @@ import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.map.MapBuilder;
 import io.tempo.querier.map.ServiceMap;
 
 import net.jqwik.api.Example;
@@ -22,6 +21,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -97,7 +97,7 @@ class StoredCensusProperties {
         assertThat(requests.cells().stream().mapToLong(RequestReport.Cell::requests).sum())
                 .isEqualTo(orders + 200);
 
-        assertThat(map(source, RANGE).edges())
+        assertThat(source.map(RANGE).edges())
                 .extracting(
                         ServiceMap.Edge::from,
                         ServiceMap.Edge::to,
@@ -142,7 +142,7 @@ class StoredCensusProperties {
                         RANGE.startSeconds(),
                         RANGE.endSeconds());
         assertThat(source.ask(traces -> Requests.count(traces, rare, 10)).requests()).isOne();
-        assertThat(map(source, rare).edges())
+        assertThat(source.map(rare).edges())
                 .extracting(ServiceMap.Edge::calls)
                 .containsExactly(1L, 1L, 1L);
     }
@@ -206,6 +206,29 @@ class StoredCensusProperties {
             assertThat(changes.current().sample().total())
                     .isCloseTo(4000L * seconds / 60, withinPercentage(2));
         }
+    }
+
+    @Example
+    void theCountsFindTheOutageOfARareOperationButNotOneLongLoop() throws Exception {
+        Call export = server("export", 1);
+        Call[] retries =
+                Collections.nCopies(60, server("stock", 1).failing("busy")).toArray(Call[]::new);
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, USUAL, server("web", 1, server("stock", 1)))
+                        .add(NOW, USUAL, server("web", 1, server("stock", 1)))
+                        .add(NOW, 1, server("web", 1, retries).failing("busy"))
+                        .add(BEFORE, 9, export)
+                        .add(NOW, 9, export.failing("no space"))
+                        .inBlocks(_ -> 0);
+        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
+
+        assertThat(
+                        source.ask(traces -> SpanSource.changes(traces, RANGE, before, false))
+                                .findings())
+                .filteredOn(finding -> finding.kind().equals("errors"))
+                .extracting(ChangeReport.Finding::text)
+                .containsExactly("export serve: 0% → 100% failed");
     }
 
     @Example
@@ -289,7 +312,7 @@ class StoredCensusProperties {
         assertThat(errors.groups())
                 .extracting(ErrorReport.Group::failed, ErrorReport.Group::estimated)
                 .containsExactlyInAnyOrder(tuple(60L, false), tuple(1L, false));
-        assertThat(map(source, spring).edges())
+        assertThat(source.map(spring).edges())
                 .hasSize(3)
                 .allSatisfy(
                         edge -> {
@@ -298,7 +321,7 @@ class StoredCensusProperties {
                         });
         assertThat(few.requests()).isEqualTo(120);
         assertThat(few.estimated()).isEmpty();
-        assertThat(map(source, winter).edges())
+        assertThat(source.map(winter).edges())
                 .extracting(ServiceMap.Edge::calls, ServiceMap.Edge::estimated)
                 .containsOnly(tuple(120L, false));
     }
@@ -406,7 +429,7 @@ class StoredCensusProperties {
         assertThat(source.ask(traces -> ErrorGroups.report(traces, web, 10)).groups())
                 .extracting(ErrorReport.Group::message, ErrorReport.Group::requests)
                 .containsExactly(tuple("too late", 3L));
-        assertThat(map(source, RANGE).edges())
+        assertThat(source.map(RANGE).edges())
                 .extracting(ServiceMap.Edge::calls, ServiceMap.Edge::estimated)
                 .containsExactly(tuple(USUAL + 8L, false));
     }
@@ -434,7 +457,7 @@ class StoredCensusProperties {
             Selection selection =
                     Selection.of("{ " + query + " }", RANGE.startSeconds(), RANGE.endSeconds());
 
-            assertThat(map(source, selection).edges())
+            assertThat(source.map(selection).edges())
                     .as(query)
                     .extracting(edge -> edge.from() + " " + edge.to())
                     .isEqualTo(
@@ -478,16 +501,6 @@ class StoredCensusProperties {
                             assertThat(stock.current().errorShare())
                                     .isCloseTo(0.1, withinPercentage(2));
                         });
-    }
-
-    private static ServiceMap map(SpanSource source, Selection selection) throws Exception {
-        return source.ask(
-                traces -> {
-                    MapBuilder map = new MapBuilder(traces, selection);
-                    map.addCalls(traces.now());
-                    map.addLinks();
-                    return map.build();
-                });
     }
 
     /**
