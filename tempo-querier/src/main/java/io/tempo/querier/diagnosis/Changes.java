@@ -109,6 +109,18 @@ public final class Changes {
                 all.stream().distinct().toList());
     }
 
+    /** The estimated number of the current requests that reach the operation of a finding. */
+    public double requestsOf(ChangeReport.Finding finding) {
+        return shown.get(findings.indexOf(finding)).getFirst().nodes().stream()
+                .mapToDouble(node -> node.totalRequests(CURRENT))
+                .sum();
+    }
+
+    /** Whether a side was read from large blocks, since their samples had too few of its traces. */
+    public boolean wasCostly() throws InterruptedException {
+        return sides.now().population().isCostly() || sides.before().population().isCostly();
+    }
+
     /** Beside a real change, the attributes of what is always so would be a false lead. */
     private List<CallNode> leading() {
         return IntStream.range(0, findings.size())

@@ -12,36 +12,54 @@ final class CountedCalls {
     private final OperationCounts before;
     private final boolean areOfAllTraces;
     private final boolean areComparable;
+    private final double growthOfRequests;
 
     /** A figure of each side. */
     record Both(double before, double now) {}
 
-    /** As {@link OperationCounts} has them of one operation. */
-    record Calls(Both spans, Both failures, Both origins) {
+    /**
+     * As {@link OperationCounts} has them of one operation.
+     *
+     * @param spans 0 on both sides if they were not counted apart from others
+     * @param exposure the requests that may call it, as a multiple of those of the baseline
+     */
+    record Calls(Both spans, Both failures, Both origins, double exposure) {
 
         boolean areOnBothSides() {
             return spans.before > 0 && spans.now > 0;
         }
 
         /**
-         * Tests the shares of the spans that have some errors, of which so many happen together.
+         * The growth of some errors as a share of the spans, in standard deviations.
+         *
+         * @param perEvent so many of them happen together
          */
-        RankScore test(Both errors, double perEvent) {
+        double scoreBySpans(Both errors, double perEvent) {
             return new RankScore()
                     .addShares(
                             spans.now / perEvent,
                             Math.min(1, errors.now / spans.now),
                             spans.before / perEvent,
-                            Math.min(1, errors.before / spans.before));
+                            Math.min(1, errors.before / spans.before))
+                    .score();
+        }
+
+        /** Likewise by the requests, which retries do not multiply. */
+        double scoreByRequests(Both errors, double perEvent) {
+            return RankScore.growth(errors.now / perEvent, errors.before / perEvent, exposure);
         }
     }
 
     CountedCalls(SideRequests currentSide, SideRequests baselineSide) {
         Population current = currentSide.population();
         Population baseline = baselineSide.population();
-        areOfAllTraces = !current.isCounted() || !baseline.isCounted();
+        boolean haveQueries =
+                !current.selection().isEverything() || !baseline.selection().isEverything();
+        areOfAllTraces = haveQueries && !(current.isCounted() && baseline.isCounted());
         now = new OperationCounts(current.censusBeside(baseline));
         before = new OperationCounts(baseline.censusBeside(current));
+        growthOfRequests =
+                Math.max(1, currentSide.requests()) / Math.max(1, baselineSide.requests());
         // Where all traces were examined, their shares are tested directly.
         areComparable =
                 (currentSide.size().sampled() || baselineSide.size().sampled())
@@ -53,18 +71,24 @@ final class CountedCalls {
         return areOfAllTraces;
     }
 
-    /** Empty if the counts add nothing to the samples, or do not have the operation. */
-    Optional<Calls> of(Operation operation) {
-        String service = operation.service();
-        Both spans = new Both(before.spansOf(operation), now.spansOf(operation));
-        boolean areKnown = now.tellsApart(service) && before.tellsApart(service);
-        if (!areComparable || !areKnown || spans.before + spans.now == 0) {
-            return Optional.empty();
-        }
+    /** Those of a node's operation; empty if the counts add nothing to the samples. */
+    Optional<Calls> of(CallNode node) {
+        Operation operation = node.operation();
+        Both roots = spansOf(node.root().operation());
         return Optional.of(
-                new Calls(
-                        spans,
-                        new Both(before.failuresOf(operation), now.failuresOf(operation)),
-                        new Both(before.originsOf(operation), now.originsOf(operation))));
+                        new Calls(
+                                spansOf(operation),
+                                new Both(before.failuresOf(operation), now.failuresOf(operation)),
+                                new Both(before.originsOf(operation), now.originsOf(operation)),
+                                roots.before > 0 && roots.now > 0
+                                        ? roots.now / roots.before
+                                        : growthOfRequests))
+                .filter(_ -> areComparable);
+    }
+
+    private Both spansOf(Operation operation) {
+        return now.tellsApart(operation.service()) && before.tellsApart(operation.service())
+                ? new Both(before.spansOf(operation), now.spansOf(operation))
+                : new Both(0, 0);
     }
 }

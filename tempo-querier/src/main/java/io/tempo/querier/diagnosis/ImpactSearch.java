@@ -17,6 +17,7 @@ final class ImpactSearch {
     private static final int EXAMPLES = 3;
     private static final int DISTINCTIVE_IN_TEXT = 3;
     private static final int TRACES_OF_ROOT = 10;
+    private static final double LEADING_SHARE = 0.7;
 
     private final Population population;
     private final ErrorGroup group;
@@ -102,7 +103,7 @@ final class ImpactSearch {
         return String.join("; ", parts);
     }
 
-    /** The most frequent root, unless a sample has it so seldom that it may lead by chance. */
+    /** The most frequent root, unless it may lead a sample by chance. */
     private static String rootsOf(ErrorReport.Group group) {
         ErrorReport.Root root = group.roots().getFirst();
         if (root.operation().isEmpty()) {
@@ -117,7 +118,7 @@ final class ImpactSearch {
         if (group.examinedTraces() >= group.requests()) {
             return ", " + Figures.percent(share) + " " + root.operation();
         }
-        return share * group.examinedTraces() < TRACES_OF_ROOT
+        return share < LEADING_SHARE || group.examinedTraces() < TRACES_OF_ROOT
                 ? ", at least " + group.roots().size() + " operations"
                 : ", about "
                         + Figures.percent(Math.min(0.95, Math.round(20 * share) / 20.0))

@@ -260,11 +260,13 @@ public final class Population {
      */
     Population withUniformSample() throws InterruptedException {
         Tally traces = census.traces();
-        int least =
-                source.isLarge(selection) ? LEAST_UNIFORM_TRACES_OF_LARGE : LEAST_UNIFORM_TRACES;
-        return isScanned() || traces.members().size() >= Math.min(least, traces.count() / 5.0)
-                ? this
-                : found();
+        boolean canScan = source.canScan(selection);
+        int least = canScan ? LEAST_UNIFORM_TRACES : LEAST_UNIFORM_TRACES_OF_LARGE;
+        if (isScanned()
+                || traces.members().size() >= Math.min(least, (double) traces.count() / 5)) {
+            return this;
+        }
+        return canScan ? scanned() : found();
     }
 
     /** The same traces with an exact census, at a cost that grows with the data. */
@@ -309,6 +311,11 @@ public final class Population {
     /** Whether the census counts whole traces, so that it needs no correction. */
     public boolean isScanned() {
         return basis != Basis.STORED;
+    }
+
+    /** Whether it was read from large blocks. */
+    boolean isCostly() throws InterruptedException {
+        return isScanned() && source.isLarge(selection);
     }
 
     /** Whether the query is rare, so that drawing its traces costs less than any scan. */

@@ -38,8 +38,9 @@ final class RequestRates {
             // A sample may lack an operation that its side has counted.
             Optional<Both> counted =
                     sides.counts()
-                            .of(root.operation())
+                            .of(root)
                             .map(CountedCalls.Calls::spans)
+                            .filter(spans -> spans.before() + spans.now() > 0)
                             .filter(_ -> !sides.counts().areOfAllTraces());
             double later = counted.map(Both::now).orElse(root.totalRequests(CURRENT));
             double earlier = counted.map(Both::before).orElse(root.totalRequests(BASELINE));

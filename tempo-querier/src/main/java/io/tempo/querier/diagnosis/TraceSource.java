@@ -47,6 +47,7 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     private static final long SMALL_BYTES = 32 << 20;
 
     private static final int LARGE_FACTOR = 4;
+    private static final int SCAN_FACTOR = 8;
 
     /** Stands in for the size of the recent data of other processes. */
     private static final long LEAST_TRACE_BYTES = 600;
@@ -64,6 +65,11 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     /** Whether the time of a selection has too much data to join all its split traces. */
     boolean isLarge(Selection range) throws InterruptedException {
         return queries.storedBytes(range.nanos()) > LARGE_FACTOR * smallBytes;
+    }
+
+    /** Whether a scan of the time of a selection takes at most a small part of the time limit. */
+    boolean canScan(Selection range) throws InterruptedException {
+        return queries.storedBytes(range.nanos()) <= SCAN_FACTOR * smallBytes;
     }
 
     /** The largest limit for {@link #find} that the memory allows. */

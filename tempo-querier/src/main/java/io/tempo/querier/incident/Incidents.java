@@ -36,6 +36,9 @@ public final class Incidents {
     /** Each comparison of a period reads two samples. */
     private static final int MAX_COMPARISONS = 8;
 
+    /** One that reads large blocks instead counts as so many. */
+    private static final int COSTLY_COMPARISON = 3;
+
     /** Of a baseline, if its period is shorter. */
     private static final int BASELINE_STEPS = 20;
 
@@ -137,12 +140,12 @@ public final class Incidents {
         // The traces of a rare query are read from the blocks, for each side again. Among
         // thousands of errors, chance alone provides more suspects than can be compared.
         int most = population.isRare() || population.isCrowded() ? 1 : MAX_COMPARISONS;
-        for (int compared = 0; !open.isEmpty() && compared < most; compared++) {
+        for (int compared = 0; !open.isEmpty() && compared < most; ) {
             Period period = open.getFirst().period();
             List<Suspect> alike =
                     open.stream().filter(one -> one.period().resembles(period)).toList();
             open.removeAll(alike);
-            compare(period, alike, all, open);
+            compared += compare(period, alike, all, open).wasCostly() ? COSTLY_COMPARISON : 1;
         }
         if (!open.isEmpty()) {
             warnings.add(
@@ -151,7 +154,8 @@ public final class Incidents {
         }
     }
 
-    private void compare(Period period, List<Suspect> alike, List<Suspect> all, List<Suspect> open)
+    private Changes compare(
+            Period period, List<Suspect> alike, List<Suspect> all, List<Suspect> open)
             throws InterruptedException {
         Comparison times = comparisonOf(period);
         Selection baseline = selection.during(times.baselineStart(), times.baselineEnd());
@@ -172,7 +176,9 @@ public final class Incidents {
             if (cause.isPresent()) {
                 leading.get(cause.get()).consequences().add(finding.text());
             } else if (suspect.filter(alike::contains).isPresent() && !isKnown(finding, period)) {
-                leading.put(finding, incident(finding, suspect.get(), times, report.current()));
+                leading.put(
+                        finding,
+                        incident(finding, suspect.get(), times, changes.requestsOf(finding)));
                 found.add(new Found(suspect.get().period(), leading.get(finding)));
             } else {
                 continue;
@@ -182,6 +188,7 @@ public final class Incidents {
             open.removeIf(
                     isExplained.and(one -> Math.abs(one.period().from() - period.from()) < steps));
         }
+        return changes;
     }
 
     private boolean isKnown(Finding finding, Period period) {
@@ -204,8 +211,7 @@ public final class Incidents {
                 : isSameService || path.isInLineWith(causePath);
     }
 
-    private Incident incident(
-            Finding finding, Suspect suspect, Comparison times, ChangeReport.Side compared)
+    private Incident incident(Finding finding, Suspect suspect, Comparison times, double compared)
             throws InterruptedException {
         Period period = suspect.period();
         long start = millis(period.from());
@@ -231,8 +237,14 @@ public final class Incidents {
                 isOngoing,
                 finding.before(),
                 finding.after(),
-                requestsOf(suspect, compared, end - start),
+                // The last second of a comparison is included.
+                requestsOf(
+                        suspect,
+                        compared
+                                * (double) (end - start)
+                                / (1000.0 * (double) (times.end() - times.start() + 1))),
                 !population.isCounted()
+                        || population.isWeighted()
                         || suspect.error().filter(ErrorReport.Group::estimated).isPresent(),
                 suspect.error().map(Incidents::causeOf).orElse(null),
                 finding.shared(),
@@ -247,7 +259,7 @@ public final class Incidents {
      * Errors are counted for the selection. Calls are those of the census, which may have only a
      * sample of the selection, or all traces; the comparison tells how many the selection has.
      */
-    private long requestsOf(Suspect suspect, ChangeReport.Side compared, long millis) {
+    private long requestsOf(Suspect suspect, double compared) {
         if (population.isCounted()) {
             return suspect.inside();
         }
@@ -255,12 +267,7 @@ public final class Incidents {
             return Count.of((double) suspect.inside(), !suspect.error().get().estimated())
                     .rounded();
         }
-        // The last second of a side is included.
-        double traces =
-                (double) compared.sample().total()
-                        * millis
-                        / (compared.endUnixMs() - compared.startUnixMs() + 1000);
-        return Count.of(Math.min(traces, suspect.inside() * population.weight(Kind.INNER)), false)
+        return Count.of(Math.min(compared, suspect.inside() * population.weight(Kind.INNER)), false)
                 .rounded();
     }
 
@@ -383,7 +390,13 @@ public final class Incidents {
                 Math.clamp((settled - plan.startSecond()) / plan.stepSeconds(), 0, plan.steps());
         List<Jump> jumps = new ArrayList<>();
         for (var requests : series.requests().entrySet()) {
-            for (Period period : Jumps.in(Arrays.copyOf(requests.getValue(), (int) whole))) {
+            // Only stored requests are evidence.
+            double weight = series.adjustedCount(requests.getKey());
+            for (Period period :
+                    Jumps.in(
+                            Arrays.stream(requests.getValue(), 0, (int) whole)
+                                    .map(count -> count / weight)
+                                    .toArray())) {
                 jumps.add(new Jump(requests.getKey(), period, requests.getValue()));
             }
         }

@@ -149,6 +149,12 @@ final class OperationSeries {
         return Maps.transformValues(Maps.filterKeys(operations, Key::isEntry), Calls::weighted);
     }
 
+    /** How many spans of an operation a stored one stands for, on average. */
+    double adjustedCount(Key operation) {
+        Calls calls = operations.get(operation);
+        return Arrays.stream(calls.weighted).sum() / Arrays.stream(calls.counts).sum();
+    }
+
     /** The names of services in answers. */
     UnaryOperator<String> shownServices() {
         return Services.shortener(entries.keySet());

@@ -232,6 +232,53 @@ class StoredCensusProperties {
     }
 
     @Example
+    void theErrorsOfAStatementAndOfARetriedCallAreFoundInASmallSample() throws Exception {
+        Call insert = client("web", 1).named("INSERT orders").with("db.system", "postgresql");
+        Call quote = client("web", 1).named("quote").with("server.address", "shipping");
+        Call down = quote.failing("refused");
+        SpanSource source = new SpanSource();
+        for (long second : new long[] {BEFORE, NOW}) {
+            source.add(second, 20_000, server("web", 1));
+        }
+        source.add(BEFORE, 200, server("web", 1, insert).named("order"))
+                .add(NOW, 140, server("web", 1, insert).named("order"))
+                .add(
+                        NOW,
+                        60,
+                        server("web", 1, insert.failing("deadlock")).named("order").failing("500"))
+                .add(BEFORE, 30, server("web", 1, quote).named("ship"))
+                .add(NOW, 30, server("web", 1, down, down, down).named("ship").failing("500"))
+                .inBlocks(_ -> 0);
+        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
+
+        assertThat(
+                        source.ask(traces -> SpanSource.changes(traces, RANGE, before, false))
+                                .findings())
+                .filteredOn(finding -> finding.kind().equals("errors"))
+                .extracting(ChangeReport.Finding::operation)
+                .containsExactlyInAnyOrder("INSERT orders", "quote");
+    }
+
+    @Example
+    void twoStoredErrorsAreNoChangeWhateverTheyStandFor() throws Exception {
+        Call charge = server("payment", 1).sampled();
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, USUAL, server("web", 1).sampled())
+                        .add(NOW, USUAL, server("web", 1).sampled())
+                        .add(BEFORE, 100, charge)
+                        .add(NOW, 4, charge)
+                        .add(NOW, 2, charge.failing("declined"))
+                        .inBlocks(_ -> 0);
+        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
+
+        assertThat(
+                        source.ask(traces -> SpanSource.changes(traces, RANGE, before, false))
+                                .findings())
+                .noneMatch(finding -> finding.text().contains("failed"));
+    }
+
+    @Example
     void theTracesOfASampledSideHaveTwoDigits() throws Exception {
         SpanSource source =
                 new SpanSource()

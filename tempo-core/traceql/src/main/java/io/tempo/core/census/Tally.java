@@ -105,7 +105,6 @@ public final class Tally {
 
     /** Drops the members after the first so many, unless their lot is below a share. */
     void trim(int most, double leastShare) {
-
         while (members.size() > most && members.lastKey() >= leastShare) {
             limit = Math.min(limit, members.pollLastEntry().getKey());
         }
