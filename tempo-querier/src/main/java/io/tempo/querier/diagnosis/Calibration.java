@@ -42,7 +42,6 @@ final class Calibration {
         this.counts = counts;
         factors = new double[traces.size()];
         Arrays.fill(factors, 1);
-
         for (int trace = 0; trace < traces.size(); trace++) {
             for (TraceCall call : traces.get(trace).calls()) {
                 add(trace, call, false, call.getCount() - call.getFailed());

@@ -46,7 +46,11 @@ final class CountedCalls {
 
         /** Likewise by the requests, which retries do not multiply. */
         double scoreByRequests(Both errors, double perEvent) {
-            return RankScore.growth(errors.now / perEvent, errors.before / perEvent, exposure);
+            double later = errors.now / perEvent;
+            double earlier = errors.before / perEvent;
+            return Math.round(Math.max(later, earlier)) < RankScore.MIN_EVENTS
+                    ? 0
+                    : RankScore.growth(later, earlier, exposure);
         }
     }
 

@@ -109,7 +109,6 @@ final class Drawing {
                 (isUniform ? chosen : wanted).add(all.first(size));
             }
         }
-
         wanted.sort(Comparator.comparingInt(one -> one.members().size()));
         int left = MAX_MEMBERS / shrink;
         double errors = (double) population.census().count(Stratum.Kind.ERROR);

@@ -260,6 +260,23 @@ class StoredCensusProperties {
     }
 
     @Example
+    void oneFailedStatementIsNoChange() throws Exception {
+        Call insert = client("web", 1).named("INSERT orders").with("db.system", "postgresql");
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, 4 * USUAL, server("web", 1, insert))
+                        .add(NOW, 20, server("web", 1, insert))
+                        .add(NOW, 1, server("web", 1, insert.failing("deadlock")).failing("500"))
+                        .inBlocks(_ -> 0);
+        Selection before = Selection.of("", BEFORE - 1, BEFORE + 98);
+
+        assertThat(
+                        source.ask(traces -> SpanSource.changes(traces, RANGE, before, false))
+                                .findings())
+                .noneMatch(finding -> finding.kind().equals("errors"));
+    }
+
+    @Example
     void twoStoredErrorsAreNoChangeWhateverTheyStandFor() throws Exception {
         Call charge = server("payment", 1).sampled();
         SpanSource source =
