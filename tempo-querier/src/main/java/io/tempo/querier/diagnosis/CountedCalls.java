@@ -60,8 +60,8 @@ final class CountedCalls {
         boolean haveQueries =
                 !current.selection().isEverything() || !baseline.selection().isEverything();
         areOfAllTraces = haveQueries && !(current.isCounted() && baseline.isCounted());
-        now = new OperationCounts(current.censusBeside(baseline));
-        before = new OperationCounts(baseline.censusBeside(current));
+        now = current.beside(baseline).operationCounts();
+        before = baseline.beside(current).operationCounts();
         growthOfRequests =
                 Math.max(1, currentSide.requests()) / Math.max(1, baselineSide.requests());
         // Where all traces were examined, their shares are tested directly.

@@ -42,7 +42,7 @@ final class Drawing {
     /** The major errors get at least their shares of so many, by their counts. */
     private static final int MEMBERS_BY_COUNT = 1000;
 
-    private static final int MAX_LOOKUPS = 100;
+    static final int MAX_LOOKUPS = 100;
     private static final int LOOKUPS_PER_STRATUM = 2;
 
     /** All members of a stratum with no more are looked up. */
@@ -91,7 +91,8 @@ final class Drawing {
 
     /** The first members of each stratum; where these are too many, the largest strata give way. */
     static List<Sample.Drawn> choose(
-            Population population, ToIntFunction<Stratum> sizes, int shrink) {
+            Population population, ToIntFunction<Stratum> sizes, int shrink)
+            throws InterruptedException {
         List<Sample.Drawn> chosen = new ArrayList<>();
         List<Sample.Drawn> wanted = new ArrayList<>();
         for (Stratum stratum : population.census().tallies().keySet()) {
@@ -114,7 +115,7 @@ final class Drawing {
         double errors = (double) population.census().count(Stratum.Kind.ERROR);
         for (int i = 0; i < wanted.size(); i++) {
             int least = 1;
-            if (population.major().has(wanted.get(i).stratum())) {
+            if (population.allocation().isMajor(wanted.get(i).stratum())) {
                 int share =
                         (int) (MEMBERS_BY_COUNT * (double) wanted.get(i).tally().count() / errors);
                 least = Math.ceilDiv(Math.max(RankScore.MIN_EVENTS, share), shrink);

@@ -38,6 +38,7 @@ public final class ErrorGroups {
                     .thenComparing(one -> one.trend().isEmpty());
 
     private final Population population;
+    private final ErrorTimeline timeline;
     private final Occurrences errors;
     private final List<ErrorGroup> groups;
     private final List<String> warnings;
@@ -45,8 +46,14 @@ public final class ErrorGroups {
     /** The traces whose errors all began in spans that have not arrived. */
     private final Count incompleteRequests;
 
-    private ErrorGroups(Population population) throws InterruptedException {
-        this.population = population;
+    private ErrorGroups(Population counted, boolean withTrends) throws InterruptedException {
+        timeline = new ErrorTimeline(counted, withTrends && counted.census().count(Kind.ERROR) > 0);
+        // New and growing errors are listed first, however little harm they do.
+        population =
+                withTrends && counted.isCrowded()
+                        ? counted.with(
+                                counted.allocation().withGrowing(counted, timeline.earlier()))
+                        : counted;
         errors = new Occurrences(population);
         Predicate<TraceCause> passedOn =
                 new Fragments(population.source().now()).passedOn(errors.all());
@@ -62,17 +69,18 @@ public final class ErrorGroups {
     /** The groups with their counts in steps of a length, each compared with the time before. */
     public static ErrorReport report(TraceSource source, Selection selection, long stepSeconds)
             throws InterruptedException {
-        return new ErrorGroups(Population.of(source, selection, stepSeconds, Kind.ERROR)).report();
+        return new ErrorGroups(Population.of(source, selection, stepSeconds, Kind.ERROR), true)
+                .report();
     }
 
     /** All groups of a population that has counted its errors, without their trends. */
     public static List<ErrorReport.Group> groupsOf(Population population)
             throws InterruptedException {
-        return new ErrorGroups(population).described(false);
+        return new ErrorGroups(population, false).described();
     }
 
-    private List<ErrorReport.Group> described(boolean withTrends) throws InterruptedException {
-        return groups.stream().map(new ErrorTimeline(population, withTrends)::describe).toList();
+    private List<ErrorReport.Group> described() {
+        return groups.stream().map(timeline::describe).toList();
     }
 
     /** Who is hit by the group with an id; empty if there is no such group. */
@@ -81,11 +89,11 @@ public final class ErrorGroups {
             throws InterruptedException {
         Population population =
                 Population.of(source, selection, stepSeconds, Kind.TRACE, Kind.ERROR, Kind.ENTRY);
-        for (ErrorGroup group : new ErrorGroups(population).groups) {
+        ErrorGroups all = new ErrorGroups(population, true);
+        for (ErrorGroup group : all.groups) {
             if (group.key().id().equals(id)) {
                 return Optional.of(
-                        new ImpactSearch(population, group)
-                                .run(new ErrorTimeline(population, true).describe(group)));
+                        new ImpactSearch(all.population, group).run(all.timeline.describe(group)));
             }
         }
         return Optional.empty();
@@ -126,11 +134,11 @@ public final class ErrorGroups {
         return new long[] {group.requests(Outcome.FAILED), unhandled, all};
     }
 
-    private ErrorReport report() throws InterruptedException {
+    private ErrorReport report() {
         Count total = errors.count(_ -> true);
         int examined = errors.traces().size();
-        List<ErrorReport.Group> described = groups.isEmpty() ? List.of() : described(true);
-        described = described.stream().sorted(NEWS_FIRST).limit(MAX_GROUPS).toList();
+        List<ErrorReport.Group> described =
+                described().stream().sorted(NEWS_FIRST).limit(MAX_GROUPS).toList();
         return new ErrorReport(
                 errors.count(Outcome.FAILED).rounded(),
                 errors.count(Outcome.REFUSED).rounded(),

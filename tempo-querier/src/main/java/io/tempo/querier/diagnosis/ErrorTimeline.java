@@ -28,6 +28,7 @@ final class ErrorTimeline {
 
     private final Population population;
     private final boolean withTrends;
+    private final Census earlier;
 
     /** All stored requests in each step, and in as long a time before the first. */
     private final double[] requests;
@@ -43,7 +44,7 @@ final class ErrorTimeline {
         this.population = population;
         Selection before = population.selection().before(population.selection().seconds());
         CensusPlan plan = before.plan(before.seconds(), Map.of(Kind.TRACE, 0, Kind.ERROR, 0));
-        Census earlier =
+        earlier =
                 withTrends ? population.source().census(plan, Optional.empty()) : new Census(plan);
         this.withTrends = withTrends;
         requests = traces(population.storedCensus());
@@ -51,6 +52,11 @@ final class ErrorTimeline {
         for (var error : earlier.of(Kind.ERROR).entrySet()) {
             earlierErrors.merge(error.getKey().errorOnly(), error.getValue().count(), Long::sum);
         }
+    }
+
+    /** The traces and errors of the time before; none without trends. */
+    Census earlier() {
+        return earlier;
     }
 
     private static double[] traces(Census census) {

@@ -42,7 +42,7 @@ final class Occurrences {
     /** Of the traces with errors, by their outcome. */
     private final Map<Outcome, Count> totals = new EnumMap<>(Outcome.class);
 
-    /** The errors of which no trace was drawn, see {@link MajorErrors}. */
+    /** The errors of which no trace was drawn, see {@link Allocation}. */
     private final Map<Stratum, Tally> skipped;
 
     Occurrences(Population population) throws InterruptedException {
@@ -65,14 +65,12 @@ final class Occurrences {
                     drawn.members().stream()
                             .flatMap(member -> errorOf(sample, drawn, member))
                             .toList();
-            boolean areAll = population.isCounted() && own.size() == drawn.members().size();
-            boolean isExact =
-                    drawn.stratum().adjustedCount() == 1
-                            && ((drawn.isComplete()
-                                            && (population.isCounted()
-                                                    || !sampled.contains(
-                                                            drawn.stratum().errorOnly())))
-                                    || (areAll && areAlike(own)));
+            boolean isKnown =
+                    population.isCounted()
+                            ? drawn.isComplete()
+                                    || (own.size() == drawn.members().size() && areAlike(own))
+                            : !sampled.contains(drawn.stratum().errorOnly());
+            boolean isExact = isKnown && drawn.stratum().adjustedCount() == 1;
             own.forEach(one -> all.add(new Occurrence(one.request(), one.error(), drawn, isExact)));
         }
         all.stream()

@@ -10,6 +10,7 @@ import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.StratumMember;
 import io.tempo.core.census.Tally;
+import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.job.TraceSubset.Copies;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -60,6 +62,9 @@ public final class Population {
 
     private static final int TESTED_MEMBERS = 100;
 
+    /** Of each of thousands of errors, to tell which ones a query has. */
+    private static final int SCREENED_MEMBERS = 3;
+
     /**
      * With a smaller sample of its traces, a query is rare enough for the indexes to find them all.
      */
@@ -75,9 +80,7 @@ public final class Population {
      * Of a rare query. Each trace that is examined costs a page of many columns; the others are
      * only counted.
      */
-    private static final int EXAMINED_TRACES = 200;
-
-    private static final int COUNTED_TRACES = 20_000;
+    static final int EXAMINED_TRACES = 200;
 
     /** The uniform sample of a range is too small with fewer traces, unless the range has few. */
     private static final int LEAST_UNIFORM_TRACES = 200;
@@ -117,7 +120,8 @@ public final class Population {
     private Population everything;
     private Sample matches;
     private boolean lacksLookups;
-    private MajorErrors major;
+    private Allocation allocation;
+    private OperationCounts operationCounts;
 
     private Population(
             TraceSource source,
@@ -171,7 +175,7 @@ public final class Population {
         if (!source.isLarge(selection) || selection.relatesSpans()) {
             return scanned();
         }
-        int limit = Math.clamp(source.maxFound(), EXAMINED_TRACES + 1, COUNTED_TRACES);
+        int limit = source.maxFound();
         List<StratumMember> found = source.find(selection, limit);
         if (found.size() <= EXAMINED_TRACES) {
             Census exact = source.census(census.plan(), selection.query(), found);
@@ -180,7 +184,8 @@ public final class Population {
         double each = found.size() < limit ? 1 : 1 / found.getLast().lot();
         List<StratumMember> examined = found.subList(0, EXAMINED_TRACES);
         // Failed traces are examined apart, or a few of them would be missed.
-        List<StratumMember> failed = source.withErrors(found, selection);
+        List<StratumMember> failed =
+                source.mayMatch(found, selection.withQuery("{ " + SpanOutcome.ANY_ERROR + " }"));
         Map<Stratum, List<StratumMember>> rare = rareErrors();
         Map<TraceId, StratumMember> tested = new HashMap<>();
         rare.values().forEach(some -> some.forEach(one -> tested.put(one.trace(), one)));
@@ -299,8 +304,15 @@ public final class Population {
      * The counts to compare with those of another population: of all traces, unless both are
      * counted.
      */
-    Census censusBeside(Population other) {
-        return isCounted() && other.isCounted() ? census : stored.census;
+    Population beside(Population other) {
+        return isCounted() && other.isCounted() ? this : stored;
+    }
+
+    OperationCounts operationCounts() {
+        if (operationCounts == null) {
+            operationCounts = new OperationCounts(census);
+        }
+        return operationCounts;
     }
 
     /** The census of the parts of all traces, whatever the query. */
@@ -360,7 +372,9 @@ public final class Population {
      * operation. If the query names a service, the operations of that service stand in for all
      * traces.
      */
-    public ToIntFunction<Stratum> sizes(int traces, int errors, int entries) {
+    public ToIntFunction<Stratum> sizes(int traces, int errors, int entries)
+            throws InterruptedException {
+        Predicate<Stratum> isSkipped = allocation()::skips;
         Predicate<String> isNamed = selection.namedService();
         Predicate<Stratum> isOwn = one -> !isCounted() && isNamed.test(one.service());
         long own = census.of(Kind.ENTRY).keySet().stream().filter(isOwn).count();
@@ -373,9 +387,9 @@ public final class Population {
                         if (standIn) {
                             yield isOwn.test(stratum) ? traces / 4 : 0;
                         }
-                        yield major().skips(stratum) ? 0 : entries;
+                        yield isSkipped.test(stratum) ? 0 : entries;
                     }
-                    case ERROR -> major().skips(stratum) ? 0 : ofError;
+                    case ERROR -> isSkipped.test(stratum) ? 0 : ofError;
                     case REQUEST, DOUBTFUL, INNER, ORPHAN, UNANSWERED -> 0;
                 };
     }
@@ -418,12 +432,32 @@ public final class Population {
         return new Drawing(this, request).draw(sizes);
     }
 
+    /**
+     * Runs a search on the traces that have a span for a filter, whether a sample has them or not.
+     * Few of the selection should have one, since each is read from the blocks.
+     */
+    public List<WeightedTrace> lookUp(String filter, Sample.Request request)
+            throws InterruptedException {
+        List<StratumMember> all = source.find(selection.withQuery(filter), source.maxFound());
+        List<StratumMember> wanted = source.mayMatch(all, selection);
+        List<StratumMember> read = wanted.stream().limit(Drawing.MAX_LOOKUPS).toList();
+        lacksLookups |= all.size() == source.maxFound() || read.size() < wanted.size();
+        double weight = (double) wanted.size() / Math.max(1, read.size());
+        return source
+                .search(
+                        request.traces().byLot(request.details()),
+                        request.spans(),
+                        read,
+                        Copies.FIRST)
+                .stream()
+                .map(trace -> WeightedTrace.of(trace, weight))
+                .toList();
+    }
+
     /** The given traces, from any sample, that the selection has. */
     Set<TraceId> among(Collection<StratumMember> members, Copies copies)
             throws InterruptedException {
-        if (members.isEmpty()) {
-            return Set.of();
-        }
+
         return source.search(selection.byLot(Optional.empty()), 1, members, copies).stream()
                 .map(TraceMatch::traceId)
                 .collect(Collectors.toSet());
@@ -460,20 +494,44 @@ public final class Population {
 
     /** Whether its samples leave out rare errors or operations, since there are thousands. */
     public boolean isCrowded() {
-        return !major().crowded().isEmpty();
+        return !(allocation == null ? Allocation.crowdedIn(this) : allocation.crowded()).isEmpty();
     }
 
-    MajorErrors major() {
-        if (major == null) {
-            major = MajorErrors.of(this);
+    Allocation allocation() throws InterruptedException {
+        if (allocation == null) {
+            allocation = Allocation.of(this);
         }
-        return major;
+        return allocation;
+    }
+
+    /** About what share of each stratum of errors the selection has. It reads no traces. */
+    ToDoubleFunction<Stratum> sharesOfErrors() throws InterruptedException {
+        if (isScanned() || isCounted()) {
+            return _ -> 1;
+        }
+        Map<Stratum, List<StratumMember>> tested =
+                Map.copyOf(
+                        Maps.transformValues(
+                                census.of(Kind.ERROR),
+                                one -> one.members().stream().limit(SCREENED_MEMBERS).toList()));
+        Set<StratumMember> matching =
+                Set.copyOf(
+                        source.mayMatch(
+                                tested.values().stream().flatMap(List::stream).toList(),
+                                selection));
+        return error -> {
+            List<StratumMember> some = tested.get(error);
+            // The others may match, even if none of these does.
+            double doubt = some.size() < census.tallies().get(error).count() ? 0.1 : 0;
+            return ((double) some.stream().filter(matching::contains).count() + doubt)
+                    / Math.max(1, some.size());
+        };
     }
 
     /** The same traces, whose samples favour other errors than those that do most harm. */
-    Population favouring(MajorErrors errors) {
+    Population with(Allocation other) {
         Population same = counted(census, basis, weights);
-        same.major = errors;
+        same.allocation = other;
         return same;
     }
 

@@ -153,10 +153,10 @@ public record Sample(
     }
 
     /**
-     * Whether a sample would often lack the traces that it has of something, so that its count must
-     * not lower their weights.
+     * Whether some traces were drawn by luck, since their count lets one expect fewer than two.
+     * They then keep their weights, which makes up for similar traces that were not drawn.
      *
-     * @param correction the count as a multiple of their weights
+     * @param correction their count, divided by the sum of their weights
      */
     static boolean isLucky(double correction, int traces) {
         return correction < 1 && correction * traces < LEAST_EXPECTED;

@@ -169,6 +169,15 @@ public record Selection(String query, long startSeconds, long endSeconds) {
         return SpanRelations.needsWholeTraces(TraceQl.parseAndValidate(query));
     }
 
+    /** Queries that relate no spans, each of which finds some part of each of its traces. */
+    List<Selection> ofParts() {
+        return relatesSpans()
+                ? SpanRelations.partFilters(TraceQl.parseAndValidate(query)).stream()
+                        .map(filter -> withQuery(filter.text()))
+                        .toList()
+                : List.of(this);
+    }
+
     /** What some span of each trace meets. */
     private Stream<FieldExpression> conditions() {
         return SpanRelations.partFilters(TraceQl.parseAndValidate(query)).stream()

@@ -76,7 +76,7 @@ final class SideRequests {
                         .traces();
         // Among thousands, most operations have too few traces for their weights to be corrected.
         if (population.isCounted() && !population.isCrowded()) {
-            OperationCounts counts = new OperationCounts(population.census());
+            OperationCounts counts = population.operationCounts();
             drawn =
                     new Calibration(withoutPartial(drawn, population.uniformShare()), counts)
                             .traces();

@@ -11,9 +11,9 @@ record Sides(TraceSource source, SideRequests now, SideRequests before, CountedC
             throws InterruptedException {
         Population ofCurrent = SideRequests.count(source, current);
         Population ofBaseline = SideRequests.count(source, baseline);
-        MajorErrors changed = MajorErrors.between(ofCurrent, ofBaseline);
-        SideRequests now = SideRequests.of(ofCurrent.favouring(changed));
-        SideRequests before = SideRequests.of(ofBaseline.favouring(changed)).without(now);
+        Allocation changed = Allocation.between(ofCurrent, ofBaseline);
+        SideRequests now = SideRequests.of(ofCurrent.with(changed));
+        SideRequests before = SideRequests.of(ofBaseline.with(changed)).without(now);
         return new Sides(source, now, before, new CountedCalls(now, before));
     }
 

@@ -1,11 +1,12 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.collect.Lists;
+
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.census.Census;
 import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.StratumMember;
 import io.tempo.core.columns.Bounds;
-import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -43,6 +44,8 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     /** A little more than a match without spans counts for in an answer. */
     private static final long POSITION_BYTES = 500;
 
+    private static final int MAX_FOUND = 20_000;
+
     /** So much is scanned in a fraction of a second. */
     private static final long SMALL_BYTES = 32 << 20;
 
@@ -73,8 +76,9 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     }
 
     /** The largest limit for {@link #find} that the memory allows. */
-    long maxFound() {
-        return queries.maxAnswerBytes() / SEARCHES_PER_REQUEST / POSITION_BYTES;
+    int maxFound() {
+        long fitting = queries.maxAnswerBytes() / SEARCHES_PER_REQUEST / POSITION_BYTES;
+        return Math.clamp(fitting, Population.EXAMINED_TRACES + 1, MAX_FOUND);
     }
 
     /** Up to so many traces of a selection that relates no spans, by ascending lot. */
@@ -84,15 +88,24 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
                 .toList();
     }
 
-    /** The given traces that have a span with an error, in the same order. */
-    List<StratumMember> withErrors(List<StratumMember> traces, Selection range)
+    /**
+     * The given traces that a selection has, in the same order, without a join. If it relates
+     * spans, they only have the spans that it needs.
+     */
+    List<StratumMember> mayMatch(List<StratumMember> traces, Selection selection)
             throws InterruptedException {
-        Selection errors = range.withQuery("{ " + SpanOutcome.ANY_ERROR + " }");
-        Set<TraceId> ids = traces.stream().map(StratumMember::trace).collect(Collectors.toSet());
-        Set<TraceId> failed = new HashSet<>();
-        queries.positions(task(errors.byLot(Optional.empty()), 1, 1).only(ids))
-                .forEach(one -> failed.add(one.traceId()));
-        return traces.stream().filter(one -> failed.contains(one.trace())).toList();
+        List<StratumMember> left = traces;
+        for (Selection filter : selection.ofParts()) {
+            Set<TraceId> matching = new HashSet<>();
+            for (List<StratumMember> some : Lists.partition(left, maxFound())) {
+                Set<TraceId> ids =
+                        some.stream().map(StratumMember::trace).collect(Collectors.toSet());
+                queries.positions(task(filter.byLot(Optional.empty()), 1, 1).only(ids))
+                        .forEach(one -> matching.add(one.traceId()));
+            }
+            left = left.stream().filter(one -> matching.contains(one.trace())).toList();
+        }
+        return left;
     }
 
     /** Takes the census of those of some traces that a query finds. */
@@ -115,7 +128,9 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
     List<TraceMatch> search(
             Selection search, int spans, Collection<StratumMember> traces, Copies copies)
             throws InterruptedException {
-        return queries.search(task(search, traces.size(), spans), traces, copies);
+        return traces.isEmpty()
+                ? List.of()
+                : queries.search(task(search, traces.size(), spans), traces, copies);
     }
 
     /** Runs a metrics query. */

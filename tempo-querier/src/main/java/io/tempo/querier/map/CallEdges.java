@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -37,15 +36,14 @@ final class CallEdges {
 
     private final MapSource source;
     private final Selection traces;
-    private final Consumer<String> warnings;
+
     private final Callees callees = new Callees();
 
     private record Ends(String from, String to) {}
 
-    CallEdges(MapSource source, Selection traces, Consumer<String> warnings) {
+    CallEdges(MapSource source, Selection traces) {
         this.source = source;
         this.traces = traces;
-        this.warnings = warnings;
     }
 
     List<Edge> find(List<CallGroup> calls, long nowSeconds) throws InterruptedException {
@@ -65,7 +63,7 @@ final class CallEdges {
         Map<Ends, List<CallGroup>> edges = byEnds(groups);
         leftOut += removeArriving(edges, nowSeconds);
         if (leftOut > 0) {
-            warnings.accept(
+            source.warn(
                     "Successful calls that are left out because no span says yet which service"
                             + " answered: "
                             + leftOut);

@@ -45,9 +45,15 @@ record CallGroup(
 
     /** Counts and measures all calls in some traces, in one pass. */
     static List<CallGroup> find(MapSource source, Selection traces) throws InterruptedException {
+        return find(source, traces, Calls.CONDITION);
+    }
+
+    /** Likewise for the calls that meet a condition, which only calls may meet. */
+    static List<CallGroup> find(MapSource source, Selection traces, String condition)
+            throws InterruptedException {
         String measure = " | quantile_over_time(duration, .95) by (" + FIELDS + ")";
         List<CallGroup> groups = new ArrayList<>();
-        for (Series series : source.measure(SpanQueries.where(traces, Calls.CONDITION, measure))) {
+        for (Series series : source.measure(SpanQueries.where(traces, condition, measure))) {
             Distribution seconds = series.distribution().orElseThrow();
             Count calls = Count.of(seconds.count(), true);
             groups.addAll(of(series.labels(), calls, List.of(seconds), List.of()));
@@ -102,6 +108,19 @@ record CallGroup(
         }
         List<Measured> sampled = groups.stream().flatMap(group -> group.sampled.stream()).toList();
         return Figures.quantile(sampled, Measured::calls, Measured::seconds, 0.95);
+    }
+
+    /** The address and the RPC service that the caller names; may be "". */
+    String address() {
+        return target.name() + target.rpcService();
+    }
+
+    List<String> callerEnd() {
+        return List.of(caller, address());
+    }
+
+    List<String> calleeEnd() {
+        return List.of(callee, address());
     }
 
     boolean lacksDatabase() {

@@ -32,14 +32,13 @@ public final class MapBuilder {
     private final Selection traces;
     private final Map<String, Node> nodes = new TreeMap<>();
     private final List<Edge> edges = new ArrayList<>();
-    private final List<String> warnings = new ArrayList<>();
 
     /** An empty map. */
     public MapBuilder(TraceSource source, Selection traces) {
         this.source = new MapSource(source, traces);
         this.traces = traces;
         if (!traces.canBeCounted()) {
-            warnings.add(
+            this.source.warn(
                     "The query has several stages, so the map has only its spans, not their whole"
                             + " traces");
         }
@@ -53,8 +52,7 @@ public final class MapBuilder {
         if (population.isCounted() && !population.isScanned()) {
             calls = SampledCalls.ofSplitCalls(population).correct(calls);
         }
-        edges.addAll(
-                new CallEdges(source, traces, warnings::add).find(calls, now.getEpochSecond()));
+        edges.addAll(new CallEdges(source, traces).find(calls, now.getEpochSecond()));
     }
 
     /** Adds the services of a sample; returns its calls. */
@@ -82,7 +80,8 @@ public final class MapBuilder {
                     failed.get(service).rounded());
         }
         if (!population.isCounted()) {
-            warnings.add(
+            calls.addAll(MissedFailures.beside(calls, source));
+            source.warn(
                     "The query finds many traces, so the figures are estimated from a sample, and"
                             + " rare connections without failures may be missing");
         }
@@ -127,7 +126,7 @@ public final class MapBuilder {
         long failing = edges.stream().filter(edge -> edge.failed() > 0).count();
         List<Edge> kept = edges.stream().limit(Math.max(MAX_EDGES, failing)).toList();
         if (kept.size() < edges.size()) {
-            warnings.add(
+            source.warn(
                     "Rare connections without failures that are left out: "
                             + (edges.size() - kept.size()));
         }
@@ -137,12 +136,12 @@ public final class MapBuilder {
             called.merge(edge.to(), Node.of(edge.to(), edge.calls(), edge.failed()), Node::plus);
         }
         called.forEach((id, node) -> nodes.merge(id, node, Node::max));
-        warnings.addAll(source.warnings());
+
         ServiceNodes services = new ServiceNodes(nodes.keySet());
         return new ServiceMap(
                 nodes.values().stream().map(services::shortened).toList(),
                 kept.stream().map(services::shortened).toList(),
-                List.copyOf(warnings));
+                source.warnings());
     }
 
     private void add(String id, long requests, long failed) {

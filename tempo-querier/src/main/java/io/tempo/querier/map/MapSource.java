@@ -88,11 +88,20 @@ final class MapSource {
         return source.trace(id, range);
     }
 
+    /** A source for all traces of the same time, which joins none and counts stored spans. */
+    MapSource ofAllTraces() {
+        return new MapSource(source, traces.everything());
+    }
+
+    void warn(String text) {
+        warnings.add(text);
+    }
+
     /** What was incomplete in the answers so far. */
     List<String> warnings() {
         return Stream.concat(
-                        (population == null ? source.unreadable() : population.warnings()).stream(),
-                        warnings.stream())
+                        warnings.stream(),
+                        (population == null ? source.unreadable() : population.warnings()).stream())
                 .toList();
     }
 }

@@ -5,6 +5,7 @@ import com.google.common.collect.SetMultimap;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
+import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.StratumMember;
@@ -55,11 +56,13 @@ final class SampledCalls {
     private SampledCalls(Population population, ToIntFunction<Stratum> sizes)
             throws InterruptedException {
         isCounted = population.isCounted();
+        sample = population.draw(sizes, request(population));
+    }
+
+    private static Sample.Request request(Population population) {
         Selection spans = SpanQueries.where(population.selection(), "true", SELECT);
-        var details = Optional.of(DetailsHint.ERRORS);
-        sample =
-                population.draw(
-                        sizes, new Sample.Request(spans, details, 0, SampledCalls::isUnanswered));
+        return new Sample.Request(
+                spans, Optional.of(DetailsHint.ERRORS), 0, SampledCalls::isUnanswered);
     }
 
     /** The traces of a query that finds too many to read them all. */
@@ -67,7 +70,7 @@ final class SampledCalls {
         return new SampledCalls(population, sizesOf(population));
     }
 
-    static ToIntFunction<Stratum> sizesOf(Population population) {
+    static ToIntFunction<Stratum> sizesOf(Population population) throws InterruptedException {
         return population.sizes(TRACES, TRACES_PER_ERROR, TRACES_PER_OPERATION);
     }
 
@@ -79,13 +82,32 @@ final class SampledCalls {
 
     /** Passes on each span that starts in the time range, with the number that it stands for. */
     void forEachSpan(BiConsumer<SpanMatch, Count> visitor) {
-        for (WeightedTrace one : sample.traces()) {
+        forEachSpan(sample.traces(), sample.plan(), isCounted, visitor);
+    }
+
+    private static void forEachSpan(
+            List<WeightedTrace> traces,
+            CensusPlan range,
+            boolean areAll,
+            BiConsumer<SpanMatch, Count> visitor) {
+        for (WeightedTrace one : traces) {
             for (SpanMatch span : spans(one.trace()).toList()) {
-                if (sample.plan().covers(TimeUnit.NANOSECONDS.toSeconds(span.startNanos()))) {
-                    visitor.accept(span, Count.of(one.weight(), isCounted && one.weight() == 1));
+                if (range.covers(TimeUnit.NANOSECONDS.toSeconds(span.startNanos()))) {
+                    visitor.accept(span, Count.of(one.weight(), areAll && one.weight() == 1));
                 }
             }
         }
+    }
+
+    /** Likewise for the traces of a query that have a span for a filter, in place of a sample. */
+    static void forEachSpanOfTracesWith(
+            Population population, String filter, BiConsumer<SpanMatch, Count> visitor)
+            throws InterruptedException {
+        forEachSpan(
+                population.lookUp(filter, request(population)),
+                population.census().plan(),
+                false,
+                visitor);
     }
 
     /**
@@ -111,19 +133,19 @@ final class SampledCalls {
             if (drawn != null
                     && !drawn.isComplete()
                     && shares.stream().anyMatch(CallGroup::isAnswered)) {
-                sampledCallers.add(callerEnd(group));
+                sampledCallers.add(group.callerEnd());
             }
             groups.addAll(shares);
         }
         for (Sample.Drawn drawn : sample.of(Kind.ORPHAN)) {
             List<CallGroup> calls = uncounted(sample.settled(drawn));
             if (!drawn.isComplete()) {
-                calls.forEach(call -> sampledCallees.add(calleeEnd(call)));
+                calls.forEach(call -> sampledCallees.add(call.calleeEnd()));
             }
             groups.addAll(calls);
         }
-        markChoices(groups, sampledCallers, SampledCalls::callerEnd, CallGroup::callee);
-        markChoices(groups, sampledCallees, SampledCalls::calleeEnd, CallGroup::caller);
+        markChoices(groups, sampledCallers, CallGroup::callerEnd, CallGroup::callee);
+        markChoices(groups, sampledCallees, CallGroup::calleeEnd, CallGroup::caller);
         return groups;
     }
 
@@ -142,18 +164,6 @@ final class SampledCalls {
                         one.isAnswered() && others.get(end.apply(one)).size() > 1
                                 ? one.with(one.calls().marked(), one)
                                 : one);
-    }
-
-    private static List<String> callerEnd(CallGroup group) {
-        return List.of(group.caller(), addressOf(group));
-    }
-
-    private static List<String> calleeEnd(CallGroup group) {
-        return List.of(group.callee(), addressOf(group));
-    }
-
-    private static String addressOf(CallGroup group) {
-        return group.target().name() + group.target().rpcService();
     }
 
     private static String wordOf(Stratum stratum) {
@@ -213,7 +223,7 @@ final class SampledCalls {
 
     /** A call is counted without its answer if it names its target, or has an error. */
     private static boolean isCountedAtCaller(TraceMatch trace, SpanMatch answer) {
-        if (callsOf(answer).anyMatch(call -> call.isAnswered() && !addressOf(call).isEmpty())) {
+        if (callsOf(answer).anyMatch(call -> call.isAnswered() && !call.address().isEmpty())) {
             return true;
         }
         String parent = text(answer, PARENT);

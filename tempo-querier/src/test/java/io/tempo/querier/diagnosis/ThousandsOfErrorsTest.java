@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The pages of a system with more errors or operations than a sample has traces. */
@@ -87,6 +89,42 @@ class ThousandsOfErrorsTest {
                 .extracting(ChangeReport.Finding::service)
                 .containsExactly("fraud");
         assertThat(changes.current().sample().traces()).isLessThan(2000);
+    }
+
+    @Test
+    void anErrorThatHappenedOnceHasItsPlaceInTheList() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int job = 0; job < 2600; job++) {
+            Call handled = server("web", 1, server("job" + job, 1).failing("broken")).ok();
+            source.add(BEFORE, job < 160 ? 101 : 1, handled.with("plan", "free"))
+                    .add(NOW, job < 160 ? 101 : 1, handled.with("plan", "free"));
+        }
+        Call tax = server("web", 1, server("tax", 1).failing("no rate")).ok();
+        source.add(NOW, 8000, server("web", 1).ok().with("plan", "paid"))
+                .add(NOW, 1, server("mailer", 1).failing("no such address"))
+                .add(NOW, 1, tax.with("plan", "paid"))
+                .add(NOW, 30, server("web", 1, server("cache", 1).failing("evicted")).ok())
+                .inBlocks(
+                        one ->
+                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                        / 100_000_000_000L);
+
+        List<ErrorReport.Group> groups =
+                source.ask(traces -> ErrorGroups.report(traces, RANGE, 10)).groups();
+
+        assertThat(groups.subList(0, 2))
+                .extracting(
+                        ErrorReport.Group::service,
+                        ErrorReport.Group::requests,
+                        ErrorReport.Group::trend)
+                .containsExactly(tuple("cache", 30L, "new"), tuple("mailer", 1L, ""));
+        Optional<ErrorImpact> impact =
+                source.ask(traces -> ErrorGroups.impact(traces, RANGE, 10, groups.getFirst().id()));
+        assertThat(impact).isPresent();
+        Selection paid = RANGE.withQuery("{ span.plan = `paid` }");
+        assertThat(source.ask(traces -> ErrorGroups.report(traces, paid, 10)).groups())
+                .extracting(ErrorReport.Group::service, ErrorReport.Group::requests)
+                .containsExactly(tuple("tax", 1L));
     }
 
     @ParameterizedTest

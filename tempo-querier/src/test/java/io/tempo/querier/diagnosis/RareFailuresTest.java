@@ -1,0 +1,67 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.SpanSource.Call.client;
+import static io.tempo.querier.diagnosis.SpanSource.Call.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.map.ServiceMap;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The map of a query that finds many traces. Rare calls fail with an error that is frequent, so a
+ * sample of that error does not have them.
+ */
+class RareFailuresTest {
+    private static final long NOW = 1100;
+    private static final SpanSource SOURCE = new SpanSource();
+
+    @BeforeAll
+    static void store() {
+        Call stock = server("stock", 1);
+        Call locked = stock.failing("locked");
+        SOURCE.add(NOW, 8000, request("paid", stock))
+                .add(NOW, 4000, request("paid", locked))
+                .add(NOW, 2000, request("paid", handling("cart", stock)))
+                .add(NOW, 1, request("paid", handling("cart", locked)))
+                .add(NOW, 2000, request("free", handling("wishes", locked)))
+                .add(NOW, 2000, request("paid", handling("wishes", stock)))
+                .add(NOW, 2, request("paid", handling("wishes", locked)))
+                .add(NOW, 2000, request("paid", handling("gifts", stock)))
+                .add(NOW, 1, request("free", handling("gifts", locked)));
+        // Roots, which have the plan, are in a block of their own.
+        SOURCE.inBlocks(
+                one -> one.getScopeSpans(0).getSpans(0).getParentSpanId().isEmpty() ? 0 : 1);
+    }
+
+    private static Call request(String plan, Call callee) {
+        return server("web", 1, client("web", 1, callee).ok()).ok().with("plan", plan);
+    }
+
+    private static Call handling(String service, Call callee) {
+        return server(service, 1, client(service, 1, callee).ok()).ok();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{ span.plan = `paid` }",
+                "{ span.plan = `paid` } >> { resource.service.name = `stock` }"
+            })
+    void eachConnectionWithFailuresShowsThemAndNoOtherDoes(String query) throws Exception {
+        ServiceMap map = SOURCE.map(Selection.of(query, NOW - 1, NOW + 99));
+
+        assertThat(map.edges())
+                .filteredOn(edge -> !edge.from().equals("service:web"))
+                .extracting(ServiceMap.Edge::from, ServiceMap.Edge::to, ServiceMap.Edge::failed)
+                .containsExactly(
+                        tuple("service:wishes", "service:stock", 2L),
+                        tuple("service:cart", "service:stock", 1L),
+                        tuple("service:gifts", "service:stock", 0L));
+    }
+}
