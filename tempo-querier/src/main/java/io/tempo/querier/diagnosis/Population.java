@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
@@ -433,15 +434,18 @@ public final class Population {
     }
 
     /**
-     * Runs a search on the traces that have a span for a filter, whether a sample has them or not.
-     * Few of the selection should have one, since each is read from the blocks.
+     * Examines those of its traces of which some searches find a part, whether a sample has them or
+     * not. They should be few, since each is read from the blocks.
      */
-    public List<WeightedTrace> lookUp(String filter, Sample.Request request)
+    public List<WeightedTrace> lookUp(List<Selection> searches, Sample.Request request)
             throws InterruptedException {
-        List<StratumMember> all = source.find(selection.withQuery(filter), source.maxFound());
-        List<StratumMember> wanted = source.mayMatch(all, selection);
+        Map<Double, StratumMember> byLot = new TreeMap<>();
+        for (Selection search : searches) {
+            source.find(search, source.maxFound()).forEach(one -> byLot.put(one.lot(), one));
+        }
+        List<StratumMember> wanted = source.mayMatch(List.copyOf(byLot.values()), selection);
         List<StratumMember> read = wanted.stream().limit(Drawing.MAX_LOOKUPS).toList();
-        lacksLookups |= all.size() == source.maxFound() || read.size() < wanted.size();
+        lacksLookups |= read.size() < wanted.size();
         double weight = (double) wanted.size() / Math.max(1, read.size());
         return source
                 .search(

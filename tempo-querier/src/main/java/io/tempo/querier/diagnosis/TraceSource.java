@@ -81,7 +81,7 @@ public record TraceSource(PageQueries queries, Instant now, long smallBytes) {
         return Math.clamp(fitting, Population.EXAMINED_TRACES + 1, MAX_FOUND);
     }
 
-    /** Up to so many traces of a selection that relates no spans, by ascending lot. */
+    /** Up to so many traces of which a part matches a selection, by ascending lot. */
     List<StratumMember> find(Selection selection, int limit) throws InterruptedException {
         return queries.positions(task(selection.byLot(Optional.empty()), limit, 1)).stream()
                 .map(one -> StratumMember.of(one.traceId(), one.startNanos()))

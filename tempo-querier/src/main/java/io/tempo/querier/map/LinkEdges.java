@@ -61,7 +61,8 @@ final class LinkEdges {
         List<Edge> edges = new ArrayList<>();
         // Rollups count links only without a query.
         for (Series series :
-                source.measure(SpanQueries.where(recent.everything(), HAS_LINK, busiest))) {
+                source.ofAllTraces()
+                        .measure(SpanQueries.where(recent.everything(), HAS_LINK, busiest))) {
             String service = KeyValues.text(series.labels(), SERVICE);
             String condition = MapFields.equal(SERVICE, service) + " && " + HAS_LINK;
             String to = Node.serviceId(service);

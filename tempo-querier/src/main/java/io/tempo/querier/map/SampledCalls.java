@@ -99,15 +99,18 @@ final class SampledCalls {
         }
     }
 
-    /** Likewise for the traces of a query that have a span for a filter, in place of a sample. */
-    static void forEachSpanOfTracesWith(
-            Population population, String filter, BiConsumer<SpanMatch, Count> visitor)
+    /**
+     * The calls in those traces of a query that some searches find, see {@link Population#lookUp}.
+     */
+    static List<CallGroup> callsIn(Population population, List<Selection> searches)
             throws InterruptedException {
+        List<CallGroup> calls = new ArrayList<>();
         forEachSpan(
-                population.lookUp(filter, request(population)),
+                population.lookUp(searches, request(population)),
                 population.census().plan(),
                 false,
-                visitor);
+                (span, count) -> calls.addAll(CallGroup.of(span, count)));
+        return calls;
     }
 
     /**

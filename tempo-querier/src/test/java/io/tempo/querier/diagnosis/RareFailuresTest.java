@@ -28,15 +28,15 @@ class RareFailuresTest {
         SOURCE.add(NOW, 8000, request("paid", stock))
                 .add(NOW, 4000, request("paid", locked))
                 .add(NOW, 2000, request("paid", handling("cart", stock)))
-                .add(NOW, 1, request("paid", handling("cart", locked)))
+                .add(NOW, 1, request("paid", handling("cart", locked)).named("late"))
+                .add(NOW, 500, request("paid", handling("cart", stock)).named("late"))
                 .add(NOW, 2000, request("free", handling("wishes", locked)))
                 .add(NOW, 2000, request("paid", handling("wishes", stock)))
                 .add(NOW, 2, request("paid", handling("wishes", locked)))
                 .add(NOW, 2000, request("paid", handling("gifts", stock)))
                 .add(NOW, 1, request("free", handling("gifts", locked)));
-        // Roots, which have the plan, are in a block of their own.
-        SOURCE.inBlocks(
-                one -> one.getScopeSpans(0).getSpans(0).getParentSpanId().isEmpty() ? 0 : 1);
+        // Some roots, which have the plan, are in another block than the rest of their traces.
+        SOURCE.inBlocks(one -> one.getScopeSpans(0).getSpans(0).getName().equals("late") ? 1 : 0);
     }
 
     private static Call request(String plan, Call callee) {
