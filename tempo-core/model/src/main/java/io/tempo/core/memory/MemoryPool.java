@@ -20,6 +20,9 @@ public final class MemoryPool {
     /** Caches shrink in steps of this fraction of their limits. */
     private static final int CACHE_STEPS = 16;
 
+    /** With less, each search of a page would read the same indexes and traces again. */
+    private static final int LEAST_CACHE_STEPS = 4;
+
     private final long capacity;
     private final MeterRegistry metrics;
     private final List<LongSupplier> uses = new CopyOnWriteArrayList<>();
@@ -154,14 +157,15 @@ public final class MemoryPool {
         }
     }
 
-    /** Caches keep one step, since without footers every job would read them again. */
     private int fittingCacheSteps() {
         long wanted = 1;
         for (Cache cache : caches) {
             wanted += cache.inUse.getAsBoolean() ? cache.maxBytes : 0;
         }
         long free = unreserved() - queries.jobBytes();
-        return heapFull ? 0 : Math.clamp(CACHE_STEPS * free / wanted, 1, CACHE_STEPS);
+        return heapFull
+                ? 0
+                : Math.clamp(CACHE_STEPS * free / wanted, LEAST_CACHE_STEPS, CACHE_STEPS);
     }
 
     boolean isHeapFull() {

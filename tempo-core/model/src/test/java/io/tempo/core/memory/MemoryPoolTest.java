@@ -56,7 +56,7 @@ final class MemoryPoolTest {
         assertThat(cache.get()).isBetween(1100L, 1200L);
 
         try (Reservation _ = job(Purpose.SCAN, 1200)) {
-            assertThat(cache).as("before the job allocates").hasValue(100);
+            assertThat(cache).as("before the job allocates").hasValue(400);
         }
         ingest.release(2000);
         pool.rebalance();
