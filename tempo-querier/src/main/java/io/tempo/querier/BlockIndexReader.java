@@ -87,13 +87,17 @@ final class BlockIndexReader {
         }
     }
 
+    /** Likewise, while the job waits for so many bytes without a processor. */
+    private <T> Optional<T> read(ReadGate gate, long bytes, Read<T> read) {
+        gate.beforeRead(bytes);
+        Optional<T> result = read(read);
+        gate.afterRead();
+        return result;
+    }
+
     /** The census of the block, and where its members are. */
     Optional<StoredSample> sample(ReadGate gate) {
-        gate.beforeRead(0);
-        Optional<StoredSample> sample =
-                read(local.isPresent() ? this::localSample : SamplePart::open);
-        gate.afterRead();
-        return sample;
+        return read(gate, 0, local.isPresent() ? this::localSample : SamplePart::open);
     }
 
     /**
@@ -101,10 +105,8 @@ final class BlockIndexReader {
      * index cannot be read.
      */
     Supplier<Optional<SpanTable>> fetch(StoredSample sample, TraceIds traces, ReadGate gate) {
-        gate.beforeRead(sample.bytes(traces));
         Optional<StoredSample.Fetched> pages =
-                read(index -> Optional.of(sample.fetch(index, traces)));
-        gate.afterRead();
+                read(gate, sample.bytes(traces), index -> Optional.of(sample.fetch(index, traces)));
         return () ->
                 pages.flatMap(fetched -> read(_ -> Optional.of(new SpanTable(fetched.decode()))));
     }
@@ -150,20 +152,13 @@ final class BlockIndexReader {
 
     /** The excerpts of the block's row groups. */
     List<Excerpt> excerpts(ReadGate gate) {
-        gate.beforeRead(0);
-        List<Excerpt> excerpts =
-                read(index -> Optional.of(ExcerptPart.list(index))).orElse(List.of());
-        gate.afterRead();
-        return excerpts;
+        return read(gate, 0, index -> Optional.of(ExcerptPart.list(index))).orElse(List.of());
     }
 
     /** The traces of some excerpts, by ascending row group; none if one cannot be read. */
     List<ParquetFile> fetch(List<Excerpt> excerpts, ReadGate gate) {
-        gate.beforeRead(excerpts.stream().mapToLong(Excerpt::bytes).sum());
-        List<ParquetFile> copies =
-                read(index -> Optional.of(fetch(excerpts, index))).orElse(List.of());
-        gate.afterRead();
-        return copies;
+        long bytes = excerpts.stream().mapToLong(Excerpt::bytes).sum();
+        return read(gate, bytes, index -> Optional.of(fetch(excerpts, index))).orElse(List.of());
     }
 
     private static List<ParquetFile> fetch(List<Excerpt> excerpts, IndexFile index)

@@ -1,10 +1,9 @@
 package io.tempo.querier;
 
+import com.google.common.collect.Lists;
+
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.block.BlockReader;
 import io.tempo.core.index.IndexStore;
-import io.tempo.core.model.TraceIds;
-import io.tempo.core.recent.RecentPart;
 import io.tempo.core.split.PartSource;
 import io.tempo.core.split.Place;
 import io.tempo.core.split.TraceBatches;
@@ -15,10 +14,11 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
 
-import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 
@@ -88,61 +88,51 @@ public final class Querier implements JobRunner {
                             job.subset(),
                             running,
                             scheduler,
-                            run -> visit(run, job.scope(), running));
+                            run -> visit(run, job, running));
             case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
                 ReadErrors unreadable = new ReadErrors();
                 PartsRun run = new PartsRun(running, unreadable);
+                List<Place> places =
+                        all.shares().stream().map(one -> place(one, running, unreadable)).toList();
                 yield task.equals(Task.FindSplit.PARTS)
-                        ? run.findParts(places(all, running, unreadable), tracesOf(all))
-                        : run.findSplit(task, places(all, running, unreadable));
+                        ? run.findParts(places, Lists.transform(all.shares(), PlaceShare::traces))
+                        : run.findSplit(task, places);
             }
-            case Task.OfParts<?> task ->
-                    throw new IllegalArgumentException(task + " cannot be asked of blocks");
-            case Task.OfTraces<?> task ->
-                    TraceRun.of(
-                            task,
-                            running,
-                            scheduler,
-                            run -> visit(run, narrowed(job.scope(), run)));
+            case Task.OfTraces<?> task when job.scope() instanceof Scope.Places places ->
+                    TraceRun.of(task, running, scheduler, run -> visit(run, places));
+            case Task.OfParts<?> _, Task.OfTraces<?> _ ->
+                    throw new IllegalArgumentException(job.task() + " does not fit its scope");
         };
     }
 
-    private Scope narrowed(Scope scope, TraceRun run) {
-        if (!inBucket || !(scope instanceof Scope.Places places)) {
-            return scope;
-        }
-        return new Scope.Places(places.recent(), run.lookUp(store, places.blocks()));
-    }
-
-    private List<Place> places(Scope.Shares all, JobControl control, ReadErrors unreadable) {
-        return all.shares().stream().map(share -> place(share, control, unreadable)).toList();
-    }
-
-    private static List<TraceIds> tracesOf(Scope.Shares all) {
-        return all.shares().stream().map(PlaceShare::traces).toList();
-    }
-
-    private List<TraceBatches.Share> shares(Scope.Shares all, JobControl control, TableRun run) {
+    private List<TraceBatches.Share> shares(
+            Job job, Scope.Shares all, JobControl control, ReadErrors unreadable) {
+        TraceSubset.Copies copies = job.subset().copies();
+        // A search of one block reads the few traces of a list, which an excerpt seldom has.
+        boolean usesExcerpts =
+                ((Task.OfTables<?>) job.task()).usesIndex()
+                        && !(job.task() instanceof SearchTask && all.isOneBlock());
         Semaphore excerptBytes = new Semaphore(scheduler.maxExcerptBytes());
-        return TraceBatches.shares(
-                all.shares().stream().map(share -> source(share, control, run, excerptBytes)).toList(),
-                tracesOf(all));
+        List<TraceBatches.Share> shares = new ArrayList<>();
+        for (PlaceShare share : all.shares()) {
+            PartSource source =
+                    switch (share.place()) {
+                        case Scope.StoredBlock block when copies != TraceSubset.Copies.IGNORED ->
+                                new SampledPlace(store, block.meta(), index(block), copies);
+                        case Scope.StoredBlock block when usesExcerpts ->
+                                new ExcerptedPlace(store, block.meta(), index(block), excerptBytes);
+                        case Scope.LocalBlock local -> SampledPlace.of(local.part(), copies);
+                        case Scope.Partitions _ ->
+                                new RemotePlace(share, copies, partitions, control, unreadable);
+                        default -> place(share, control, unreadable);
+                    };
+            shares.add(new TraceBatches.Share(source, share.traces()));
+        }
+        return shares;
     }
 
-    private PartSource source(PlaceShare share, JobControl control, TableRun run, Semaphore excerptBytes) {
-        if (run.copies() != TraceSubset.Copies.IGNORED) {
-            return switch (share.place()) {
-                case Scope.StoredBlock(BlockMeta meta, _, _, _) ->
-                        new SampledPlace(
-                                store, meta, BlockIndexReader.ofStored(indexes, meta), run.copies());
-                case Scope.LocalBlock local -> SampledPlace.of(local.part(), run.copies());
-                case Scope.Partitions _ -> new RemotePlace(share, run.copies(), partitions, control, run.unreadable());
-                default -> place(share, control, run.unreadable());
-            };
-        }
-        return run.usesIndex() && share.place() instanceof Scope.StoredBlock(BlockMeta meta, _, _, _)
-                ? new ExcerptedPlace(store, meta, BlockIndexReader.ofStored(indexes, meta), excerptBytes)
-                : place(share, control, run.unreadable());
+    private BlockIndexReader index(Scope.StoredBlock block) {
+        return BlockIndexReader.ofStored(indexes, block.meta());
     }
 
     private Place place(PlaceShare share, JobControl control, ReadErrors unreadable) {
@@ -156,62 +146,29 @@ public final class Querier implements JobRunner {
         };
     }
 
-    private void visit(TableRun run, Scope scope, JobControl control) {
-        switch (scope) {
-            case Scope.Shares all when all.isOneBlock() && run.isSearch() -> {
-                // These are the few traces of a list, which an excerpt seldom has.
-                PlaceShare share = all.shares().getFirst();
-                run.visit(new TraceBatches.Share(place(share, control, run.unreadable()), share.traces()));
-            }
-            case Scope.Shares all when all.isOneBlock() -> run.visit(shares(all, control, run).getFirst());
-            case Scope.Shares all -> run.join(shares(all, control, run));
+    private void visit(TableRun run, Job job, JobControl control) {
+        switch (job.scope()) {
+            case Scope.Shares all when all.isOneBlock() ->
+                    run.visit(shares(job, all, control, run.unreadable()).getFirst());
+            case Scope.Shares all -> run.join(shares(job, all, control, run.unreadable()));
             case Scope.Live live -> run.visit(live.part());
             case Scope.LocalBlock local -> run.visit(local);
-            case Scope.StoredBlock stored -> visit(run, stored);
+            case Scope.StoredBlock stored -> run.visit(store, stored, index(stored));
             case Scope.Places places -> {
                 places.recent().forEach(run::visit);
                 for (var meta : places.blocks()) {
-                    visit(run, new Scope.StoredBlock(meta, 0, Integer.MAX_VALUE));
+                    var whole = new Scope.StoredBlock(meta, 0, Integer.MAX_VALUE);
+                    run.visit(store, whole, index(whole));
                 }
             }
-            case Scope.Partitions recent -> throw notHere(recent);
+            case Scope.Partitions recent ->
+                    throw new IllegalStateException("only live-stores have " + recent.name());
         }
     }
 
-    private static IllegalStateException notHere(Scope.Partitions recent) {
-        return new IllegalStateException("only live-stores have " + recent.name());
-    }
-
-    private void visit(TableRun run, Scope.StoredBlock stored) {
-        BlockIndexReader index = BlockIndexReader.ofStored(indexes, stored.meta());
-        if (run.isPast(stored.meta().startsByNanos()) || run.addStoredCensus(index)) {
-            return;
-        }
-        BlockReader block;
-        try {
-            block = store.open(stored.meta());
-        } catch (IOException e) {
-            run.unreadable().add(e);
-            return;
-        }
-        run.visit(stored, block, index);
-    }
-
-    private void visit(TraceRun run, Scope scope) {
-        switch (scope) {
-            case Scope.Shares _ -> throw new IllegalArgumentException("a lookup has no shares");
-            case Scope.Live live -> run.visit(live.part());
-            case Scope.LocalBlock local -> run.visit(local.part());
-            case Scope.StoredBlock stored -> run.visit(store, stored.meta());
-            case Scope.Places places -> {
-                for (RecentPart part : places.recent()) {
-                    run.visit(part);
-                }
-                for (var meta : places.blocks()) {
-                    run.visit(store, meta);
-                }
-            }
-            case Scope.Partitions recent -> throw notHere(recent);
-        }
+    private void visit(TraceRun run, Scope.Places places) {
+        List<BlockMeta> blocks = inBucket ? run.lookUp(store, places.blocks()) : places.blocks();
+        places.recent().forEach(run::visit);
+        blocks.forEach(meta -> run.visit(store, meta));
     }
 }

@@ -18,6 +18,7 @@ import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.split.Place;
 import io.tempo.core.split.TraceBatches;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.CensusTask;
@@ -78,8 +79,8 @@ final class TableRun {
         this.partTests = new PartTests(task, subset);
         this.literal = LiteralSearch.of(task.partFilters());
         this.planner = new ScanPlanner(task, job, partTests, stats);
-        this.visitor = task.begin(job);
-        skip(subset.without());
+        this.skipped = subset.without();
+        this.visitor = task.begin(job, () -> skipped);
         this.job = job;
         this.scheduler = scheduler;
     }
@@ -106,32 +107,16 @@ final class TableRun {
         TraceTable open(ReadGate gate) throws IOException;
     }
 
-    /** As {@link TableVisitor#isPast}. */
-    boolean isPast(long endNanos) {
-        return visitor.isPast(endNanos);
-    }
-
-    TraceSubset.Copies copies() {
-        return subset.copies();
-    }
-
-    /** Whether the job searches the blocks themselves, and not the copies of their samples. */
-    boolean isSearch() {
-        return task instanceof SearchTask && copies() == TraceSubset.Copies.IGNORED;
-    }
-
-    boolean usesIndex() {
-        return task.usesIndex();
-    }
-
     void visit(RecentPart part) {
-        if (isPast(part instanceof BlockPart block ? block.meta().startsByNanos() : part.endNanos())) {
+        long latest =
+                part instanceof BlockPart block ? block.meta().startsByNanos() : part.endNanos();
+        if (visitor.isPast(latest)) {
             return;
         }
         RecentPart now = part.readable();
         TraceIds before = skipped;
         if (part instanceof LivePart live) {
-            live.evictedTraces().ifPresent(had -> skip(before.union(arrivedSince(live, had))));
+            live.evictedTraces().ifPresent(had -> skipped = before.union(arrivedSince(live, had)));
         }
         switch (now) {
             case LivePart live when task instanceof CensusTask census && !task.needsWholeTraces() -> addCensus(live, census);
@@ -141,7 +126,7 @@ final class TableRun {
             case BlockPart block ->
                     visit(new Scope.LocalBlock(block, 0, block.rowGroupCount()));
         }
-        skip(before);
+        skipped = before;
     }
 
     private void addCensus(LivePart live, CensusTask census) {
@@ -152,11 +137,6 @@ final class TableRun {
         } finally {
             job.end();
         }
-    }
-
-    private void skip(TraceIds traces) {
-        skipped = traces;
-        visitor.skip(traces);
     }
 
     /** Nobody has looked for the other parts of these traces, so they must not be judged. */
@@ -200,16 +180,24 @@ final class TableRun {
                     }
     }
 
-    void visit(Scope.StoredBlock stored, BlockReader block, BlockIndexReader index) {
-        // What a meta counts beyond the file's row groups is not there.
-        int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
-        for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
-            visit(block, g, stored.stripes(), index);
+    void visit(BlockStore store, Scope.StoredBlock stored, BlockIndexReader index) {
+        if (visitor.isPast(stored.meta().startsByNanos()) || addStoredCensus(index)) {
+            return;
+        }
+        try {
+            BlockReader block = store.open(stored.meta());
+            // What a meta counts beyond the file's row groups is not there.
+            int rowGroups = Math.min(stored.toRowGroup(), block.rowGroupCount());
+            for (int g = stored.fromRowGroup(); g < rowGroups; g++) {
+                visit(block, g, stored.stripes(), index);
+            }
+        } catch (IOException e) {
+            unreadable.add(e);
         }
     }
 
     /** Answers a census of parts from the index of a block, which its job has as a whole. */
-    boolean addStoredCensus(BlockIndexReader index) {
+    private boolean addStoredCensus(BlockIndexReader index) {
         if (!(task instanceof CensusTask) || task.needsWholeTraces()) {
             return false;
         }
@@ -254,7 +242,7 @@ final class TableRun {
                 case ScanPlanner.Few(BitSet traces, _) when traces.isEmpty() -> count(table);
                 case ScanPlanner.Few(BitSet traces, _) -> {
                     int[] rows = traces.stream().toArray();
-return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
+                    return Optional.of(gate -> block.table(rowGroup, gate).select(rows));
                 }
                 case ScanPlanner.Excerpted(Excerpt excerpt, BitSet traces, _) -> {
                     int[] rows = traces.stream().toArray();
@@ -283,15 +271,11 @@ return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
     /** Some rows of a row group from its excerpt, or from the block if that cannot be read. */
     private static TraceTable table(
             BlockReader block, BlockIndexReader index, Excerpt excerpt, int[] rows, ReadGate gate) {
-        List<ParquetFile> copy = rows.length == 0 ? List.of() : index.fetch(List.of(excerpt), gate);
+        List<ParquetFile> copy = index.fetch(List.of(excerpt), gate);
         return copy.isEmpty()
-                ? select(block.table(excerpt.rowGroup(), gate), rows)
+                ? block.table(excerpt.rowGroup(), gate).select(rows)
                 : block.table(copy.getFirst(), gate)
                         .select(Arrays.stream(rows).map(excerpt::positionOf).toArray());
-    }
-
-    private static TraceTable select(TraceTable table, int[] rows) {
-        return rows.length == 0 ? null : table.select(rows);
     }
 
     /** Looks at some of a live-store's parts, and at the traces that are split among all. */
@@ -300,10 +284,10 @@ return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
         List<TraceIds> byPart =
                 new PartsRun(job, unreadable).split(places, all.size(), Long.MAX_VALUE);
         TraceIds split = TraceIds.union(byPart).filter(id -> !subset.without().contains(id));
-        skip(subset.without().union(split));
+        skipped = subset.without().union(split);
         wanted.forEach(this::visit);
-        skip(TraceIds.NONE);
-        
+        skipped = TraceIds.NONE;
+
         join(
                 TraceBatches.shares(
                         places,
@@ -378,11 +362,11 @@ return Optional.of(gate -> select(block.table(rowGroup, gate), rows));
                 count(table);
                 return List.of();
             }
-            table = few.isPresent() ? select(table, few.get()) : table;
+            table = few.isPresent() ? table.select(few.get()) : table;
             long bytes = table.memoryBytes(visitor.needsAttributes());
             int parts = Math.min(scheduler.parts(bytes, visitor.dependsOnParts()), table.traceCount());
             if (mayDivide && parts > 1) {
-                Opener narrowed = gate -> select(opener.open(gate), few.orElseThrow());
+                Opener narrowed = gate -> opener.open(gate).select(few.orElseThrow());
                 return divided(few.isEmpty() ? opener : narrowed, parts);
             }
             if (!table.isRemote() || visitor.readAhead(table)) {

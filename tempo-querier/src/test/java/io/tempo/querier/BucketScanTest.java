@@ -74,7 +74,7 @@ final class BucketScanTest {
         BlockReader reader = BlockReader.open(meta, block);
         Waits waits = new Waits();
         TraceTable table = reader.table(0, waits);
-        TableVisitor<?> visitor = task.begin(new PatientControl());
+        TableVisitor<?> visitor = task.begin(new PatientControl(), () -> TraceIds.NONE);
         if (table.isRemote()) {
             visitor.readAhead(table);
         }

@@ -17,6 +17,7 @@ import io.tempo.core.traceql.engine.SearchStats;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Takes a {@link Census}. Immutable. */
@@ -97,18 +98,11 @@ public final class CensusTask implements Task.OfTables<Answer.Counts> {
     }
 
     @Override
-    public TableVisitor<Answer.Counts> begin(JobControl control) {
+    public TableVisitor<Answer.Counts> begin(JobControl control, Supplier<TraceIds> skipped) {
         Census census = new Census(plan);
         Optional<MatchingTraces> filter =
                 parsed.map(one -> MatchingTraces.of(one).between(startNanos(), endNanos()));
         return new TableVisitor<>() {
-            private TraceIds skipped = TraceIds.NONE;
-
-            @Override
-            public void skip(TraceIds traces) {
-                skipped = traces;
-            }
-
             @Override
             public boolean readAhead(TraceTable table) {
                 table.readAhead(filter.map(one -> one.columns(table)).orElse(CensusTaker.COLUMNS));
@@ -118,14 +112,11 @@ public final class CensusTask implements Task.OfTables<Answer.Counts> {
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 BitSet matching = filter.map(one -> one.find(table)).orElse(null);
+                TraceIds split = skipped.get();
                 int[] traces =
                         IntStream.range(0, table.traceCount())
-                                .filter(
-                                        trace ->
-                                                (matching == null || matching.get(trace))
-                                                        && (skipped.isEmpty()
-                                                                || !skipped.contains(
-                                                                        table.traceId(trace))))
+                                .filter(t -> matching == null || matching.get(t))
+                                .filter(t -> split.isEmpty() || !split.contains(table.traceId(t)))
                                 .toArray();
                 if (traces.length > 0) {
                     census.add(traces.length == table.traceCount() ? table : table.select(traces));

@@ -2,6 +2,7 @@ package io.tempo.querier.job;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TraceIds;
 
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +34,7 @@ public record JobResult(
     public static JobResult empty(Task<?> asked, JobControl control, List<String> unreadable) {
         Answer answer =
                 switch (asked) {
-                    case Task.OfTables<?> task -> task.begin(control).answer();
+                    case Task.OfTables<?> task -> task.begin(control, () -> TraceIds.NONE).answer();
                     case Task.OfParts<?> task -> task.nothing();
                     case Task.FindTraces task -> new Answer.Places(List.of());
                     case Task.ReadTrace task ->

@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -275,14 +274,13 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     @Override
-    public TableVisitor<Answer.Traces> begin(JobControl control) {
+    public TableVisitor<Answer.Traces> begin(JobControl control, Supplier<TraceIds> skipped) {
         SearchRequest request =
                 new SearchRequest(
                         limits.startNanos(),
                         limits.endNanos(),
                         limits.spansPerSpanSet(),
                         control::isCancelled);
-        AtomicReference<TraceIds> skipped = new AtomicReference<>(TraceIds.NONE);
         TopTraces top =
                 new TopTraces(
                         order,
@@ -293,11 +291,6 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                         after);
         top.reportMemoryTo(control::hold);
         return new TableVisitor<>() {
-            @Override
-            public void skip(TraceIds traces) {
-                skipped.set(traces);
-            }
-
             @Override
             public boolean wants(TraceId id, long startNanos, long durationNanos) {
                 return durations.test(durationNanos) && top.mayEnter(id, startNanos, durationNanos);

@@ -8,23 +8,23 @@ import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.TraceOrder;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.core.traceql.metrics.FlatComparison;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
-import java.util.stream.IntStream;
-import io.tempo.core.search.TraceOrder;
-import io.tempo.core.traceql.metrics.FlatComparison;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /** What a metrics query counts and measures. Immutable. */
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
@@ -128,17 +128,10 @@ public boolean isOfSubset() { return subset < 1; }
     }
 
     @Override
-    public TableVisitor<Answer.Series> begin(JobControl control) {
+    public TableVisitor<Answer.Series> begin(JobControl control, Supplier<TraceIds> skipped) {
         PartialSeries all = plan.empty();
         LongPredicate durations = SpanRelations.traceDurations(parsed);
         return new TableVisitor<>() {
-            private TraceIds skipped = TraceIds.NONE;
-
-            @Override
-            public void skip(TraceIds traces) {
-                skipped = traces;
-            }
-
             @Override
             public boolean mayGainFrom(TraceTable table) {
                 return plan.mayMatch(table);
@@ -156,26 +149,39 @@ public boolean isOfSubset() { return subset < 1; }
 
             @Override
             public void visit(TraceTable table, SearchStats stats) {
-if (!isOfSubset()) { add(table, stats); return; }
-int[] traces = IntStream.range(0, table.traceCount()).filter(trace -> TraceOrder.shareUpTo(table.traceId(trace)) < subset).toArray();
-if (traces.length > 0) { add(table.select(traces), stats); }
-}
+                if (!isOfSubset()) {
+                    add(table, stats);
+                    return;
+                }
+                int[] traces =
+                        IntStream.range(0, table.traceCount())
+                                .filter(
+                                        trace ->
+                                                TraceOrder.shareUpTo(table.traceId(trace)) < subset)
+                                .toArray();
+                if (traces.length > 0) {
+                    add(table.select(traces), stats);
+                }
+            }
 
-private void add(TraceTable table, SearchStats stats) {
+            private void add(TraceTable table, SearchStats stats) {
                 // Twice: arrays are copied when they grow, and when they are added.
                 LongConsumer growth = bytes -> control.hold(all.memoryBytes() + 2 * bytes);
-                all.add(plan.evaluate(table, skipped, stats, control::isCancelled, growth));
+                all.add(plan.evaluate(table, skipped.get(), stats, control::isCancelled, growth));
                 control.hold(all.memoryBytes());
             }
 
             @Override
-            public void visit(FlatScan scan, BlockMeta block, Supplier<FlatComparison.Copies> copies) {
+            public void visit(
+                    FlatScan scan, BlockMeta block, Supplier<FlatComparison.Copies> copies) {
                 if (!plan.comparesAttributes()) {
                     TableVisitor.super.visit(scan, block, copies);
                     return;
                 }
-                PartialSeries own = plan.empty(bytes -> control.hold(all.memoryBytes() + 2 * bytes));
-                scan.compare(plan, skipped, own, control::isCancelled).addSample(copies.get(), sampleSize(block), wholeSides);
+                PartialSeries own =
+                        plan.empty(bytes -> control.hold(all.memoryBytes() + 2 * bytes));
+                scan.compare(plan, skipped.get(), own, control::isCancelled)
+                        .addSample(copies.get(), sampleSize(block), wholeSides);
                 all.add(own);
                 control.hold(all.memoryBytes());
             }

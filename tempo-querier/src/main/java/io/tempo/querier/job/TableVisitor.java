@@ -5,7 +5,6 @@ import io.tempo.core.census.Census;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.metrics.FlatComparison;
 import java.util.function.Supplier;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -32,9 +31,6 @@ default void visit(FlatScan scan, BlockMeta block, Supplier<FlatComparison.Copie
     default void visit(Census stored) {
         throw new UnsupportedOperationException("a census does not answer this task");
     }
-
-    /** Sets the traces that are left out of the next tables. Tags leave out none. */
-    default void skip(TraceIds traces) {}
 
     /** Whether a trace in the window can change the answer, by its id and its times. */
     default boolean wants(TraceId id, long startNanos, long durationNanos) {

@@ -3,12 +3,14 @@ package io.tempo.querier.job;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.traceql.engine.SearchStats;
 
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * The keys of attributes.
@@ -50,7 +52,7 @@ public record TagNamesTask(
     }
 
     @Override
-    public TableVisitor<Answer.Names> begin(JobControl control) {
+    public TableVisitor<Answer.Names> begin(JobControl control, Supplier<TraceIds> skipped) {
         TagNames names = collector();
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);
         return new TableVisitor<>() {

@@ -3,6 +3,7 @@ package io.tempo.querier.job;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.search.Condition;
+import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression;
@@ -10,6 +11,7 @@ import io.tempo.core.traceql.engine.SearchStats;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * The values of a tag.
@@ -60,7 +62,7 @@ public record TagValuesTask(
     }
 
     @Override
-    public TableVisitor<Answer.Values> begin(JobControl control) {
+    public TableVisitor<Answer.Values> begin(JobControl control, Supplier<TraceIds> skipped) {
         TagValues values = collector();
         values.reportMemoryTo(control::hold);
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);

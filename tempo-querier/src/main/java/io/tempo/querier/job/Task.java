@@ -13,6 +13,7 @@ import io.tempo.core.traceql.Pipeline;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * The question that a job answers. Immutable; shared by all jobs of a query.
@@ -79,8 +80,13 @@ public sealed interface Task<A extends Answer> {
         /** What is asked, apart from the window: equal for tasks that ask the same. */
         Object key();
 
-        /** Begins an answer. */
-        TableVisitor<A> begin(JobControl control);
+        /**
+         * Begins an answer.
+         *
+         * @param skipped gives the traces that are left out of the current table. Tags leave out
+         *     none
+         */
+        TableVisitor<A> begin(JobControl control, Supplier<TraceIds> skipped);
     }
 
     /** A question about traces by their ids. */
