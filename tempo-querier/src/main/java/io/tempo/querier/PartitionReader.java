@@ -96,7 +96,7 @@ public final class PartitionReader {
         try (PartitionViews views = PartitionViews.open(recent, job.tenant(), scope)) {
             StoredBlocks.Naming naming = scope.stored().naming();
             if (naming == StoredBlocks.Naming.NOT_YET && !views.sections().isEmpty()) {
-                JobResult list = JobResult.empty(job.task(), control, List.of());
+                JobResult list = JobResult.empty(job, control);
                 return new Outcome(list.withSections(views.sections()), Duration.ZERO, List.of());
             }
             JobResult result = scheduler.run(job, control, running -> run(job, views, running));
@@ -125,13 +125,16 @@ public final class PartitionReader {
             case SearchTask search -> {
                 JobResult result = search(job, search, views, control);
                 List<TraceMatch> found = ((Answer.Traces) result.answer()).traces();
-                yield new JobResult(new Answer.Traces(found, views.moment()), result.work());
+                yield new JobResult(
+                        new Answer.Traces(found, views.moment(), List.of()), result.work());
             }
             case Task.OfTables<?> tables -> visit(job, tables, views.parts(), views, control);
             case Task.OfParts<?> parts ->
-                    new PartsRun(control, new ReadErrors()).ofRecent(parts, views.parts(), job.subset().copies());
+                    new PartsRun(control, new ReadErrors())
+                            .ofRecent(parts, views.parts(), job.subset().copies());
             case Task.OfTraces<?> traces ->
-                    TraceRun.of(traces, control, scheduler, run -> views.parts().forEach(run::visit));
+                    TraceRun.of(
+                            traces, control, scheduler, run -> views.parts().forEach(run::visit));
         };
     }
 

@@ -38,14 +38,6 @@ public sealed interface Answer {
      */
     record Traces(List<TraceMatch> traces, long moment, List<TraceIds> failing) implements Answer {
 
-        public Traces(List<TraceMatch> traces, long moment) {
-            this(traces, moment, List.of());
-        }
-
-        public Traces(List<TraceMatch> traces) {
-            this(traces, 0);
-        }
-
         @Override
         public long memoryBytes() {
             long bytes = failing.stream().mapToLong(TraceIds::memoryBytes).sum();

@@ -31,9 +31,9 @@ public record JobResult(
     }
 
     /** A result without data, with the reasons why some is missing. */
-    public static JobResult empty(Task<?> asked, JobControl control, List<String> unreadable) {
+    public static JobResult empty(Job job, JobControl control, String... unreadable) {
         Answer answer =
-                switch (asked) {
+                switch (job.task()) {
                     case Task.OfTables<?> task -> task.begin(control, () -> TraceIds.NONE).answer();
                     case Task.OfParts<?> task -> task.nothing();
                     case Task.FindTraces task -> new Answer.Places(List.of());
@@ -43,7 +43,7 @@ public record JobResult(
                     case Task.ReadOutline task ->
                             new Answer.Outline(new TraceOutline(), Optional.empty());
                 };
-        return new JobResult(answer, JobWork.NONE.withUnreadable(unreadable))
+        return new JobResult(answer, JobWork.NONE.withUnreadable(List.of(unreadable)))
                 .withSections(List.of());
     }
 

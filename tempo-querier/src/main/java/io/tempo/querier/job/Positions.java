@@ -26,13 +26,16 @@ public final class Positions {
      * @throws IllegalArgumentException if it has no trace id
      */
     public static TracePosition decode(PositionMessage message) {
-        if (message.getTrace().size() != TraceId.BYTES) {
-            throw new IllegalArgumentException(
-                    "a trace id has " + TraceId.BYTES + " bytes, got " + message.getTrace().size());
-        }
         return new TracePosition(
-                TraceId.fromBytes(message.getTrace().toByteArray(), 0),
-                message.getStartNanos(),
-                message.getDurationNanos());
+                id(message.getTrace()), message.getStartNanos(), message.getDurationNanos());
+    }
+
+    /** The trace id in a message; throws as {@link #decode}. */
+    public static TraceId id(ByteString bytes) {
+        if (bytes.size() != TraceId.BYTES) {
+            throw new IllegalArgumentException(
+                    "a trace id has " + TraceId.BYTES + " bytes, got " + bytes.size());
+        }
+        return TraceId.fromBytes(bytes.toByteArray(), 0);
     }
 }

@@ -325,7 +325,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
             @Override
             public Answer.Traces answer() {
-                return new Answer.Traces(top.parts());
+                return new Answer.Traces(top.parts(), 0, List.of());
             }
         };
     }

@@ -25,9 +25,10 @@ public final class SpanFilter {
     private final String text;
     private final QueryPlan plan;
 
-    private SpanFilter(String text, QueryPlan plan) {
+    private SpanFilter(String text, SpansetFilter filter) {
         this.text = text;
-        this.plan = plan;
+        this.plan =
+                filter == null ? null : QueryPlan.of(new Pipeline(List.of(filter), filter.at()));
     }
 
     /**
@@ -39,12 +40,7 @@ public final class SpanFilter {
     public static SpanFilter of(String text, int maxConditionGroups) {
         return TagQuery.parse(text, maxConditionGroups)
                 .filter()
-                .map(
-                        filter ->
-                                new SpanFilter(
-                                        text,
-                                        QueryPlan.of(
-                                                new Pipeline(List.of(filter), filter.at()))))
+                .map(filter -> new SpanFilter(text, filter))
                 .orElse(ALL);
     }
 
@@ -54,9 +50,7 @@ public final class SpanFilter {
      * @throws IllegalArgumentException as {@link TraceFilterQuery#parse}
      */
     public static SpanFilter ofTrace(String text) {
-        SpansetFilter filter = TraceFilterQuery.parse(text);
-        return new SpanFilter(
-                text, QueryPlan.of(new Pipeline(List.of(filter), filter.at())));
+        return new SpanFilter(text, TraceFilterQuery.parse(text));
     }
 
     /**

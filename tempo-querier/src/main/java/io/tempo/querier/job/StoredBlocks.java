@@ -1,17 +1,18 @@
 package io.tempo.querier.job;
 
+import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
 
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /**
  * Blocks whose spans a query gets from object storage, so that it does not want them from the span
@@ -28,13 +29,11 @@ import java.util.stream.IntStream;
 public final class StoredBlocks {
 
     /** None: all recent data is wanted. */
-    public static final StoredBlocks NONE = new StoredBlocks(ByteString.EMPTY);
+    public static final StoredBlocks NONE = new StoredBlocks(List.of());
 
     private static final int ID_BYTES = 2 * Long.BYTES;
 
-    private final ByteString bytes;
-    private final ByteBuffer ids;
-    private final int size;
+    private final List<UUID> named;
     private final long sinceNanos;
     private final Predicate<UUID> older;
     private final Naming naming;
@@ -52,12 +51,12 @@ public final class StoredBlocks {
         NOT_YET
     }
 
-    private StoredBlocks(ByteString bytes) {
-        this(bytes, 0, block -> false, Naming.ALL, null);
+    private StoredBlocks(List<UUID> named) {
+        this(named, 0, block -> false, Naming.ALL, null);
     }
 
     private StoredBlocks(
-            ByteString bytes,
+            List<UUID> named,
             long sinceNanos,
             Predicate<UUID> older,
             Naming naming,
@@ -66,14 +65,12 @@ public final class StoredBlocks {
         this.onDemand = onDemand;
         this.sinceNanos = sinceNanos;
         this.older = older;
-        this.bytes = bytes;
-        this.ids = bytes.asReadOnlyByteBuffer();
-        this.size = bytes.size() / ID_BYTES;
+        this.named = named;
     }
 
     /** Blocks that are named only when a job is sent to another process. */
     public static StoredBlocks of(StoredSections sections) {
-        return new StoredBlocks(ByteString.EMPTY, 0, sections::contains, Naming.ALL, sections);
+        return new StoredBlocks(List.of(), 0, sections::contains, Naming.ALL, sections);
     }
 
     /** Present if the blocks are still to be named. */
@@ -86,18 +83,12 @@ public final class StoredBlocks {
     }
 
     public StoredBlocks withNaming(Naming which) {
-        return new StoredBlocks(bytes, sinceNanos, older, which, onDemand);
+        return new StoredBlocks(named, sinceNanos, older, which, onDemand);
     }
 
     /** The blocks with these ids. */
     public static StoredBlocks of(Collection<UUID> blocks) {
-        UUID[] sorted = blocks.toArray(UUID[]::new);
-        Arrays.sort(sorted, StoredBlocks::compare);
-        ByteBuffer ids = ByteBuffer.allocate(sorted.length * ID_BYTES);
-        for (UUID id : sorted) {
-            ids.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
-        }
-        return new StoredBlocks(ByteString.copyFrom(ids.flip()));
+        return new StoredBlocks(blocks.stream().sorted(StoredBlocks::compare).toList());
     }
 
     /**
@@ -110,14 +101,15 @@ public final class StoredBlocks {
             throw new IllegalArgumentException(
                     "ids of stored blocks have " + ID_BYTES + " bytes each, got " + bytes.size());
         }
-        StoredBlocks blocks = new StoredBlocks(bytes);
-        for (int i = 1; i < blocks.size; i++) {
-            if (compare(blocks.get(i), blocks.get(i - 1)) < 0) {
-                throw new IllegalArgumentException(
-                        "ids of stored blocks must ascend, number " + i + " does not");
-            }
+        ByteBuffer ids = bytes.asReadOnlyByteBuffer();
+        List<UUID> named = new ArrayList<>();
+        while (ids.hasRemaining()) {
+            named.add(new UUID(ids.getLong(), ids.getLong()));
         }
-        return blocks;
+        if (!Comparators.isInOrder(named, StoredBlocks::compare)) {
+            throw new IllegalArgumentException("ids of stored blocks must ascend");
+        }
+        return new StoredBlocks(List.copyOf(named));
     }
 
     /**
@@ -127,7 +119,7 @@ public final class StoredBlocks {
      * @param older tells the other blocks; it is not sent to other processes
      */
     public StoredBlocks since(long nanos, Predicate<UUID> older) {
-        return new StoredBlocks(bytes, nanos, older, naming, onDemand);
+        return new StoredBlocks(named, nanos, older, naming, onDemand);
     }
 
     /** Blocks that end before this time, in unix nanoseconds, may be unnamed; 0 if none are. */
@@ -148,12 +140,7 @@ public final class StoredBlocks {
 
     /** The ids that are named. */
     public List<UUID> named() {
-        return IntStream.range(0, size).mapToObj(this::get).toList();
-    }
-
-    private UUID get(int index) {
-        int at = ID_BYTES * index;
-        return new UUID(ids.getLong(at), ids.getLong(at + Long.BYTES));
+        return named;
     }
 
     /** The order of the bytes; {@link UUID#compareTo} takes the halves for signed numbers. */
@@ -166,37 +153,28 @@ public final class StoredBlocks {
 
     /** Whether a block is one of them. */
     public boolean contains(UUID block) {
-        int from = 0;
-        int to = size - 1;
-        while (from <= to) {
-            int middle = (from + to) >>> 1;
-            int order = compare(get(middle), block);
-            if (order == 0) {
-                return true;
-            }
-            if (order < 0) {
-                from = middle + 1;
-            } else {
-                to = middle - 1;
-            }
-        }
-        return older.test(block);
+        return Collections.binarySearch(named, block, StoredBlocks::compare) >= 0
+                || older.test(block);
     }
 
     /** How many are named. */
     public int size() {
-        return size;
+        return named.size();
     }
 
     /** Their ids as bytes. */
     public ByteString toBytes() {
-        return bytes;
+        ByteBuffer ids = ByteBuffer.allocate(named.size() * ID_BYTES);
+        for (UUID id : named) {
+            ids.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+        }
+        return ByteString.copyFrom(ids.flip());
     }
 
     @Override
     public boolean equals(Object other) {
         return other instanceof StoredBlocks blocks
-                && blocks.bytes.equals(bytes)
+                && blocks.named.equals(named)
                 && blocks.sinceNanos == sinceNanos
                 && blocks.naming == naming
                 && blocks.onDemand == onDemand;
@@ -204,11 +182,11 @@ public final class StoredBlocks {
 
     @Override
     public int hashCode() {
-        return bytes.hashCode();
+        return named.size(); // hashing thousands of ids would cost each lookup of a scope
     }
 
     @Override
     public String toString() {
-        return size + " stored blocks";
+        return size() + " stored blocks";
     }
 }

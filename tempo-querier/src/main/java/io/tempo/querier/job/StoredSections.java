@@ -55,13 +55,7 @@ public final class StoredSections {
             return job.on(
                     new Scope.Shares(all.shares().stream().map(StoredSections::named).toList()));
         }
-        if (job.scope() instanceof Scope.Partitions scope
-                && scope.stored().onDemand().isPresent()) {
-            StoredBlocks known = scope.stored().onDemand().get().held.get(scope.numbers());
-            return naming(
-                    job, known == null ? StoredBlocks.NONE.withNaming(Naming.NOT_YET) : known);
-        }
-        return job;
+        return job.on(withHeld(job.scope(), StoredBlocks.NONE.withNaming(Naming.NOT_YET)));
     }
 
     /**
@@ -77,7 +71,8 @@ public final class StoredSections {
         }
         StoredSections sections =
                 ((Scope.Partitions) job.scope()).stored().onDemand().orElseThrow();
-        return sections.namesAfter(asked, attempts, result).map(names -> naming(job, names));
+        return sections.namesAfter(asked, attempts, result)
+                .map(names -> job.on(new Scope.Partitions(asked.numbers(), names)));
     }
 
     private Optional<StoredBlocks> namesAfter(
@@ -97,9 +92,16 @@ public final class StoredSections {
         return Optional.of(attempts < MOST_ATTEMPTS ? next : all.get());
     }
 
-    private static Job naming(Job job, StoredBlocks names) {
-        List<Integer> partitions = ((Scope.Partitions) job.scope()).numbers();
-        return job.on(new Scope.Partitions(partitions, names));
+    /**
+     * Names the blocks that the live-stores are known to hold, or else the {@code unknown} ones.
+     */
+    private static Scope withHeld(Scope place, StoredBlocks unknown) {
+        if (!(place instanceof Scope.Partitions scope) || scope.stored().onDemand().isEmpty()) {
+            return place;
+        }
+        StoredSections sections = scope.stored().onDemand().orElseThrow();
+        return new Scope.Partitions(
+                scope.numbers(), sections.held.getOrDefault(scope.numbers(), unknown));
     }
 
     /**
@@ -107,20 +109,7 @@ public final class StoredSections {
      * traces are taken for split ones, whose repeated spans count once.
      */
     private static PlaceShare named(PlaceShare share) {
-        if (!(share.place() instanceof Scope.Partitions scope)
-                || scope.stored().onDemand().isEmpty()) {
-            return share;
-        }
-        StoredBlocks known =
-                scope.stored()
-                        .onDemand()
-                        .get()
-                        .held
-                        .getOrDefault(scope.numbers(), StoredBlocks.NONE);
-        return new PlaceShare(
-                share.tenant(),
-                new Scope.Partitions(scope.numbers(), known),
-                share.times(),
-                share.traces());
+        Scope place = withHeld(share.place(), StoredBlocks.NONE);
+        return new PlaceShare(share.tenant(), place, share.times(), share.traces());
     }
 }

@@ -28,6 +28,7 @@ import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.Positions;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.StoredBlocks;
@@ -242,7 +243,7 @@ final class AnswerCodec {
                         .map(
                                 place ->
                                         new TracePlace(
-                                                JobCodec.id(place.getTrace()),
+                                                Positions.id(place.getTrace()),
                                                 UUID.fromString(place.getBlock())))
                         .toList());
     }

@@ -59,13 +59,8 @@ final class BlockMetaCodec {
     }
 
     private static int listed(String columns, JobMessage.Builder job) {
-        for (int i = 0; i < job.getDedicatedColumnsCount(); i++) {
-            if (job.getDedicatedColumns(i).equals(columns)) {
-                return i;
-            }
-        }
-        job.addDedicatedColumns(columns);
-        return job.getDedicatedColumnsCount() - 1;
+        int index = job.getDedicatedColumnsList().indexOf(columns);
+        return index >= 0 ? index : job.addDedicatedColumns(columns).getDedicatedColumnsCount() - 1;
     }
 
     /**

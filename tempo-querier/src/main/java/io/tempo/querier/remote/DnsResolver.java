@@ -1,5 +1,6 @@
 package io.tempo.querier.remote;
 
+import com.google.common.base.Preconditions;
 import com.linecorp.armeria.client.Endpoint;
 
 import io.tempo.core.config.QuerierConfig;
@@ -119,13 +120,9 @@ public final class DnsResolver implements FrontendResolver {
     /** A record: priority, weight, port, and the target with a dot at the end. */
     static Endpoint target(String name, String record) throws IOException {
         String[] words = record.strip().split("\\s+");
-        if (words.length != 4) {
-            throw new IOException("SRV record of " + name + " cannot be read: " + record);
-        }
-        String host =
-                words[3].endsWith(".") ? words[3].substring(0, words[3].length() - 1) : words[3];
         try {
-            return Endpoint.of(host, Integer.parseInt(words[2]));
+            Preconditions.checkArgument(words.length == 4, "expected four words");
+            return Endpoint.of(words[3].replaceFirst("\\.$", ""), Integer.parseInt(words[2]));
         } catch (IllegalArgumentException e) {
             throw new IOException("SRV record of " + name + " cannot be read: " + record, e);
         }

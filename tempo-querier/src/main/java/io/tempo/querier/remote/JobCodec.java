@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.census.Census;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.jobs.CensusMessage;
 import io.tempo.core.jobs.FindTracesMessage;
@@ -118,10 +119,7 @@ final class JobCodec {
     }
 
     private static Window window(Task.OfTables<?> task) {
-        return Window.newBuilder()
-                .setStartNanos(task.startNanos())
-                .setEndNanos(task.endNanos())
-                .build();
+        return SplitCodec.window(new Bounds(task.startNanos(), task.endNanos()));
     }
 
     private static SearchMessage search(SearchTask task) {
@@ -232,17 +230,17 @@ final class JobCodec {
             case VALUES -> values(message.getValues());
             case FIND ->
                     new Task.FindTraces(
-                            message.getFind().getIdsList().stream().map(JobCodec::id).toList());
+                            message.getFind().getIdsList().stream().map(Positions::id).toList());
             case READ ->
                     new Task.ReadTrace(
-                            id(message.getRead().getId()),
+                            Positions.id(message.getRead().getId()),
                             ofTrace(message.getRead().getFilter()),
                             span(message.getRead().getBegin()),
                             message.getRead().getMaxBytes());
             case OUTLINE -> {
                 ReadOutlineMessage outline = message.getOutline();
                 yield new Task.ReadOutline(
-                        id(outline.getId()),
+                        Positions.id(outline.getId()),
                         ofTrace(outline.getFilter()),
                         outline.getBegin(),
                         outline.getMaxBytes());
@@ -253,14 +251,6 @@ final class JobCodec {
 
     static ByteString bytes(TraceId id) {
         return ByteString.copyFrom(id.toBytes());
-    }
-
-    static TraceId id(ByteString bytes) {
-        if (bytes.size() != TraceId.BYTES) {
-            throw new IllegalArgumentException(
-                    "a trace id has " + TraceId.BYTES + " bytes, got " + bytes.size());
-        }
-        return TraceId.fromBytes(bytes.toByteArray(), 0);
     }
 
     static Span span(ByteString bytes) {
@@ -289,7 +279,7 @@ final class JobCodec {
                                 ? Optional.of(Positions.decode(message.getAfter()))
                                 : Optional.empty(),
                         0);
-        List<TraceId> ids = message.getIdsList().stream().map(JobCodec::id).toList();
+        List<TraceId> ids = message.getIdsList().stream().map(Positions::id).toList();
         return ids.isEmpty() ? task : task.only(Set.copyOf(ids));
     }
 

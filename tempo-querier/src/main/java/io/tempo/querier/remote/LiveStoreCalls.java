@@ -93,7 +93,7 @@ final class LiveStoreCalls implements AutoCloseable {
         if (best != null) {
             return best;
         }
-        return LiveStoreClient.nothing(
+        return JobResult.empty(
                 job,
                 control,
                 problems.isEmpty()

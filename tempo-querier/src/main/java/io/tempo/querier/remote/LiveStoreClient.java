@@ -108,7 +108,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
         }
         if (candidates.isEmpty()) {
             ownersDoubtful.run();
-            return nothing(job, control, scope.name() + " has no live-store");
+            return JobResult.empty(job, control, scope.name() + " has no live-store");
         }
         RecentJob message =
                 RecentJob.newBuilder()
@@ -118,7 +118,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
                                 Math.min(control.maxAnswerBytes(), channels.maxReceiveBytes()))
                         .build();
         if (message.getSerializedSize() > channels.maxSendBytes()) {
-            return nothing(
+            return JobResult.empty(
                     job,
                     control,
                     "%s: the request has %d bytes, more than the %d that fit in a message"
@@ -210,10 +210,5 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
     @Override
     public void close() {
         channels.close();
-    }
-
-    /** An answer without data, that says why. */
-    static JobResult nothing(Job job, JobControl control, String reason) {
-        return JobResult.empty(job.task(), control, List.of(reason));
     }
 }

@@ -59,7 +59,7 @@ public final class PeerJobs implements JobRunner {
     private JobResult failed(Member member, Job job, JobControl control, String reason) {
         return roster.get().state(member).isEmpty()
                 ? left(member, job, control)
-                : LiveStoreClient.nothing(
+                : JobResult.empty(
                         job, control, ((Scope.Partitions) job.scope()).name() + ": " + reason);
     }
 
@@ -68,7 +68,7 @@ public final class PeerJobs implements JobRunner {
      * may lack. Reporting its id as a deleted block restarts the query with a new list.
      */
     private static JobResult left(Member member, Job job, JobControl control) {
-        JobResult nothing = LiveStoreClient.nothing(job, control, member + " has left");
+        JobResult nothing = JobResult.empty(job, control, member + " has left");
         return new JobResult(
                 nothing.answer(),
                 new JobWork(

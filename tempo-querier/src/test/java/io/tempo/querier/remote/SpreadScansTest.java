@@ -82,7 +82,7 @@ class SpreadScansTest {
     private static JobRunner recording(List<UUID> scanned) {
         return (job, control) -> {
             scanned.add(((Scope.StoredBlock) job.scope()).meta().blockId());
-            return new JobResult(LiveStoreClient.nothing(job, control, "").answer(), JobWork.NONE);
+            return new JobResult(JobResult.empty(job, control, "").answer(), JobWork.NONE);
         };
     }
 
@@ -168,7 +168,7 @@ class SpreadScansTest {
     @Test
     void aBlockThatItsOwnerCannotReadIsScannedHere() throws Exception {
         scan(
-                (job, control) -> LiveStoreClient.nothing(job, control, "503"),
+                (job, control) -> JobResult.empty(job, control, "503"),
                 other,
                 Member.PROTOCOL,
                 PATIENT);
@@ -185,6 +185,6 @@ class SpreadScansTest {
 
     private static JobResult hang(Job job, JobControl control) {
         Eventually.until("the job is cancelled", control::isCancelled);
-        return LiveStoreClient.nothing(job, control, "cancelled");
+        return JobResult.empty(job, control, "cancelled");
     }
 }
