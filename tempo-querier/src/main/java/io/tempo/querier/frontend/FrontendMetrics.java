@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.noop.NoopGauge;
+import io.tempo.core.metrics.Histograms;
 
 import java.time.Duration;
 import java.util.Locale;
@@ -31,12 +32,7 @@ public final class FrontendMetrics {
         this.queueDuration =
                 Timer.builder("tempo_query_frontend_queue_duration_seconds")
                         .description("How long queries waited for a querier to take a first job.")
-                        .serviceLevelObjectives(
-                                Duration.ofMillis(1),
-                                Duration.ofMillis(10),
-                                Duration.ofMillis(100),
-                                Duration.ofSeconds(1),
-                                Duration.ofSeconds(10))
+                        .serviceLevelObjectives(Histograms.seconds(.001, .01, .1, 1, 10))
                         .register(registry);
         this.partialAnswers =
                 Counter.builder("tempo_query_frontend_partial_answers_total")
@@ -114,13 +110,7 @@ public final class FrontendMetrics {
         Timer.builder("tempo_query_frontend_query_duration_seconds")
                 .description("How long queries took.")
                 .tag("op", op)
-                .serviceLevelObjectives(
-                        Duration.ofMillis(10),
-                        Duration.ofMillis(50),
-                        Duration.ofMillis(250),
-                        Duration.ofSeconds(1),
-                        Duration.ofSeconds(5),
-                        Duration.ofSeconds(30))
+                .serviceLevelObjectives(Histograms.seconds(.01, .05, .25, 1, 5, 30))
                 .register(registry)
                 .record(Duration.ofNanos(query.elapsedNanos()));
         queueDuration.record(Duration.ofNanos(query.queuedNanos()));

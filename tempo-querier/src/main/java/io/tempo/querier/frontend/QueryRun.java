@@ -1,5 +1,7 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.base.Throwables;
+
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.memory.Purpose;
 import io.tempo.core.memory.QueryAccount;
@@ -407,7 +409,8 @@ public boolean isCancelled() {
         long began = System.nanoTime();
         while (true) {
             if (failure != null) {
-                throw unchecked(failure);
+                Throwables.throwIfUnchecked(failure);
+                throw new IllegalStateException(failure);
             }
             query.check();
             account.check();
@@ -489,13 +492,5 @@ public boolean isCancelled() {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    private static RuntimeException unchecked(Throwable failure) {
-        return switch (failure) {
-            case RuntimeException e -> e;
-            case Error e -> throw e;
-            default -> new IllegalStateException(failure);
-        };
     }
 }

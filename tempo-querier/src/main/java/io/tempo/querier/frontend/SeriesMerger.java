@@ -16,6 +16,7 @@ import io.tempo.querier.job.SeriesTask;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -77,15 +78,16 @@ final class SeriesMerger implements Merger {
 
     /** Adds what rollups can answer; tells the stored and local blocks for which they have. */
     private Predicate<BlockMeta> addRollups(BlockSelection stored) throws InterruptedException {
-        if (task.isOfSubset() || RollupQuery.of(task.plan()).isEmpty()) {
+        Optional<RollupQuery> query = RollupQuery.of(task.plan());
+        if (task.isOfSubset() || query.isEmpty()) {
             return _ -> false;
         }
-        RollupAnswers.add(task.plan(), stored, all);
+        RollupAnswers.add(query.get(), stored, all);
         Set<BlockMeta> answered = Sets.newIdentityHashSet();
         answered.addAll(stored.answered());
         for (List<RecentPart> some : session.recentInBatches()) {
             BlockSelection local = session.selector().openLocal(some, task);
-            RollupAnswers.add(task.plan(), local, all);
+            RollupAnswers.add(query.get(), local, all);
             answered.addAll(local.answered());
         }
         return answered::contains;

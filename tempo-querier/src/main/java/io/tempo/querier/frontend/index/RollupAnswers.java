@@ -8,7 +8,6 @@ import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.memory.Purpose;
 import io.tempo.core.memory.QueryAccount;
 import io.tempo.core.memory.Reservation;
-import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.frontend.index.IndexedBlocks.Block;
@@ -33,14 +32,10 @@ public final class RollupAnswers {
     private RollupAnswers() {}
 
     /** Adds to {@code all} what rollups can answer exactly, and notes that in the selection. */
-    public static void add(MetricsPlan plan, BlockSelection selection, PartialSeries all)
+    public static void add(RollupQuery query, BlockSelection selection, PartialSeries all)
             throws InterruptedException {
-        Optional<RollupQuery> query = RollupQuery.of(plan);
-        if (query.isEmpty()) {
-            return;
-        }
         for (List<IndexedBlocks> files : Lists.partition(selection.indexed(), FILES_AT_A_TIME)) {
-            add(query.get(), selection, files, all);
+            add(query, selection, files, all);
         }
     }
 
