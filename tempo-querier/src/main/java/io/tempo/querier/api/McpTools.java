@@ -104,7 +104,7 @@ final class McpTools {
             throws ApiException, InterruptedException {
         Parameters parameters = Parameters.NONE.with("scope", arguments.get("scope"));
         var names = tags.namesV2(parameters, caller, PartialAnswers.unwanted()).message();
-        return Tool.Content.json("attribute-names", JsonTrees.of(names), "Ask for one scope.");
+        return McpForm.FULL.content("attribute-names", JsonTrees.of(names), "Ask for one scope.");
     }
 
     private Tool<Caller> attributeValuesTool() {
@@ -130,7 +130,7 @@ final class McpTools {
                         .with(TagApi.TAG, inAnyScope(arguments.get("name")))
                         .with("q", arguments.get("filter-query"));
         var values = tags.valuesV2(parameters, caller, PartialAnswers.unwanted()).message();
-        return Tool.Content.json(
+        return McpForm.FULL.content(
                 "attribute-values",
                 LlmFormat.tagValues(values),
                 "Narrow the values with filter-query.");
@@ -155,7 +155,7 @@ final class McpTools {
             throws ApiException, InterruptedException {
         String format =
                 arguments.getOrDefault("format", TraceComparison.Format.SUMMARY_AND_PATCH.word());
-        return Tool.Content.json(
+        return McpForm.FULL.content(
                 "trace-diff",
                 differences.diff(
                         side(arguments, "base"),

@@ -68,15 +68,10 @@ public record Tool<C>(String name, String description, List<Argument> arguments,
     public record Content(String type, String encoding, String text) {
 
         /**
-         * An answer in JSON, within the {@link AnswerLimit}.
+         * An answer in JSON, shortened to a size as {@link AnswerLimit} does.
          *
          * @param advice how to ask for what is left out
          */
-        public static Content json(String type, ObjectNode answer, String advice) {
-            return json(type, answer, AnswerLimit.MAX_BYTES, advice);
-        }
-
-        /** An answer in JSON, within a lower limit. */
         public static Content json(String type, ObjectNode answer, int maxBytes, String advice) {
             return new Content(type, "json", AnswerLimit.apply(answer, maxBytes, advice).toString());
         }
