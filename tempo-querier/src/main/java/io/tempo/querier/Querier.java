@@ -25,31 +25,26 @@ import java.util.concurrent.Semaphore;
 /** Does jobs on blocks and on recent data. Thread-safe. */
 public final class Querier implements JobRunner {
 
+    /** Stands for the partitions in a process that has all recent data itself. */
+    public static final JobRunner NO_PARTITIONS =
+            (_, _) -> {
+                throw new IllegalStateException("this process does not consume from Kafka");
+            };
+
     private final BlockStore store;
     private final JobRunner partitions;
     private final ScanScheduler scheduler;
     private final IndexStore indexes;
     private final boolean inBucket;
 
-    /** A querier of a process that has all recent data itself. */
-    public Querier(BlockStore store) {
-        this(
-                store,
-                (job, control) -> {
-                    throw new IllegalStateException("this process does not consume from Kafka");
-                });
-    }
-
     /**
      * A querier.
      *
      * @param partitions does the jobs on partitions of the span log
+     * @param scheduler of all jobs of the process
+     * @param inBucket whether reads mostly wait, so that blocks are asked for traces in parallel
      */
-    public Querier(BlockStore store, JobRunner partitions) {
-        this(store, partitions, ScanScheduler.standalone(), new IndexStore(store, 1 << 20), false);
-    }
-
-    private Querier(
+    public Querier(
             BlockStore store,
             JobRunner partitions,
             ScanScheduler scheduler,
@@ -60,16 +55,6 @@ public final class Querier implements JobRunner {
         this.partitions = partitions;
         this.scheduler = scheduler;
         this.inBucket = inBucket;
-    }
-
-    /** The same with the scheduler and the index cache of a process. */
-    public Querier with(ScanScheduler scans, IndexStore indexes, boolean blocksInBucket) {
-        return new Querier(store, partitions, scans, indexes, blocksInBucket);
-    }
-
-    /** Where its blocks are. */
-    public BlockStore store() {
-        return store;
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.tempo.querier;
 
-import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.memory.MemoryRevokedException;
@@ -56,13 +55,6 @@ public final class ScanScheduler {
         this.partBytes = partBytes;
         this.traces = new DecodedTraces(pool);
         this.localSeries = new LocalSeries(pool);
-    }
-
-    /** A scheduler outside of a server: it has half of the heap, and any number of processors. */
-    public static ScanScheduler standalone() {
-        long bytes = Runtime.getRuntime().maxMemory() / 2;
-        return new ScanScheduler(
-                new MemoryPool(bytes, 0, new CompositeMeterRegistry()), Integer.MAX_VALUE);
     }
 
     /** How many scans should be started beyond those that compute, with blocks in a bucket. */

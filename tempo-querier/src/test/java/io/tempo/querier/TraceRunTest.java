@@ -33,7 +33,7 @@ final class TraceRunTest {
     private static final int SPANS = 400;
     private static final TraceId TRACE = LargeTraces.id(0);
 
-    private final ScanScheduler scheduler = ScanScheduler.standalone();
+    private final ScanScheduler scheduler = TestQueriers.scheduler();
     private FrontendKit kit;
     private List<BlockMeta> blocks;
 
@@ -55,8 +55,7 @@ final class TraceRunTest {
 
     private Answer.Spans read(Span begin, long maxBytes) {
         return (Answer.Spans)
-                new Querier(kit.store)
-                        .with(scheduler, kit.indexes, false)
+                new Querier(kit.store, Querier.NO_PARTITIONS, scheduler, kit.indexes, false)
                         .run(
                                 new Job(
                                         TenantId.SINGLE_TENANT,

@@ -29,7 +29,6 @@ import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.PeerLiveStore;
 import io.tempo.livestore.kafka.AdvertisedAddress;
 import io.tempo.querier.PartitionReader;
-import io.tempo.querier.Querier;
 import io.tempo.querier.frontend.FrontendMetrics;
 import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.RecentSource;
@@ -175,8 +174,8 @@ final class PeerParts implements RecentParts {
 
         FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
         JobQueue queue = new JobQueue(config.queryFrontend().maxOutstandingPerTenant(), metrics);
-        Querier querier = new Querier(backend.store(), new PeerJobs(peer::roster, client, own));
-        Queriers queriers = spread(Queriers.of(shell, querier, PROCESSORS), server);
+        PeerJobs recent = new PeerJobs(peer::roster, client, own);
+        Queriers queriers = spread(Queriers.of(shell, backend.store(), recent, PROCESSORS), server);
         shell.serving("querier", queriers.start(queue, WAITING_JOBS));
         shell.serving("job-queue", queue);
         FrontendApi.add(

@@ -4,7 +4,7 @@ import io.tempo.app.status.PartitionPages;
 import io.tempo.app.status.RingMetrics;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.PartitionOwners;
-import io.tempo.querier.Querier;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.remote.FrontendPullers;
 import io.tempo.querier.remote.LiveStoreClient;
 
@@ -26,7 +26,7 @@ final class QuerierProcess implements Composition {
                 shell.serving(
                         "live-store-client",
                         LiveStoreClient.open(config, owners, shell.internalToken()));
-        Querier querier = new Querier(StoredBlocks.openWithoutList(shell), liveStores);
+        BlockStore store = StoredBlocks.openWithoutList(shell);
         RingMetrics.bind(owners, shell.metrics());
         PartitionPages pages = shell.partitionPages();
         shell.page(pages.owners(owners));
@@ -35,7 +35,10 @@ final class QuerierProcess implements Composition {
         int processors = Runtime.getRuntime().availableProcessors();
         Queriers queriers =
                 Queriers.of(
-                        shell, querier, Math.min(processors, config.querier().maxConcurrentQueries()));
+                        shell,
+                        store,
+                        liveStores,
+                        Math.min(processors, config.querier().maxConcurrentQueries()));
         FrontendPullers pullers =
                 FrontendPullers.open(
                         shell.internalToken(),

@@ -1,6 +1,7 @@
 package io.tempo.app.process;
 
 import io.tempo.core.config.StorageBackend;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.Querier;
 import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.LocalWorkers;
@@ -19,12 +20,12 @@ record Queriers(JobRunner runner, int scans, int waitingScans) {
     /** More jobs than processors are taken, so that lookups of traces do not wait for scans. */
     static final int JOBS_PER_PROCESSOR = 4;
 
-    static Queriers of(Shell shell, Querier querier, int processors) {
+    static Queriers of(Shell shell, BlockStore store, JobRunner partitions, int processors) {
         boolean inBucket = shell.config().storage().trace().backend() != StorageBackend.LOCAL;
+        Querier querier =
+                new Querier(store, partitions, shell.scans(), shell.indexes(store), inBucket);
         return new Queriers(
-                new MeasuredJobs(
-                        querier.with(shell.scans(), shell.indexes(querier.store()), inBucket),
-                        shell),
+                new MeasuredJobs(querier, shell),
                 processors,
                 inBucket ? shell.scans().waitingScans() : 0);
     }

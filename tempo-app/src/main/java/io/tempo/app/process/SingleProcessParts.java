@@ -34,9 +34,9 @@ final class SingleProcessParts implements RecentParts {
                 new JobQueue(shell.config().queryFrontend().maxOutstandingPerTenant(), metrics);
         shell.memory().countLiveColumns(liveStore::memoryBytes);
         shell.memory().pool().yieldToIngest(liveStore::isBehind);
-        Querier querier = new Querier(backend.store());
         int processors = Runtime.getRuntime().availableProcessors();
-        shell.serving("querier", Queriers.of(shell, querier, processors).start(queue, 0));
+        Queriers queriers = Queriers.of(shell, backend.store(), Querier.NO_PARTITIONS, processors);
+        shell.serving("querier", queriers.start(queue, 0));
         shell.serving("job-queue", queue);
         FrontendApi.add(
                 shell,

@@ -10,6 +10,7 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.Explanation;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.JobQueue;
@@ -67,7 +68,7 @@ final class QueryReportTest {
     @Test
     void everyBlockIsLookedAtOrSaidWhyNot() throws Exception {
         FrontendKit kit = new FrontendKit();
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         // A job begins when what was found before is known.
         Semaphore go = new Semaphore(1);
         JobRunner inTurn =
@@ -145,7 +146,8 @@ final class QueryReportTest {
     @Test
     void theLongestTracesAreThoseOfAllBlocks() throws Exception {
         FrontendKit kit = new FrontendKit();
-        try (LocalWorkers workers = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
+        try (LocalWorkers workers =
+                        new LocalWorkers(kit.queue, TestQueriers.of(kit.store), 2, 2, 0);
                 JobQueue queue = kit.queue) {
             for (String filter : new String[] {"{ }", "{ status = error }"}) {
                 List<TraceMatch> all =

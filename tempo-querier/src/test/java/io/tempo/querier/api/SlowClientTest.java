@@ -7,7 +7,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestServers;
-import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LargeTraces;
 import io.tempo.querier.frontend.LocalWorkers;
@@ -40,7 +40,7 @@ final class SlowClientTest {
     void start() throws Exception {
         kit = new FrontendKit();
         LargeTraces.storeHalves(kit, 1, SPANS);
-        workers = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
+        workers = new LocalWorkers(kit.queue, TestQueriers.of(kit.store), 2, 2, 0);
         api =
                 new QueryApi(
                         kit.frontend,

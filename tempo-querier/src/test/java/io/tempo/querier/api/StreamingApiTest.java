@@ -19,6 +19,7 @@ import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.TestServers;
 import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LocalWorkers;
 
@@ -56,7 +57,7 @@ final class StreamingApiTest {
     @BeforeEach
     void start() throws Exception {
         kit = new FrontendKit();
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         workers =
                 new LocalWorkers(
                         kit.queue,

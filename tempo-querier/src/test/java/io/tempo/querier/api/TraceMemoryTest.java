@@ -5,17 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.testing.TestSpans;
-import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LargeTraces;
 import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.job.JobRunner;
-import java.util.UUID;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+
+import java.util.UUID;
 
 /** Traces that take more memory than an answer may. */
 @Timeout(60)
@@ -57,7 +58,7 @@ final class TraceMemoryTest {
         }
         with(
                 kit,
-                new Querier(kit.store),
+                TestQueriers.of(kit.store),
                 () -> {
                     SearchAnswer answer =
                             kit.frontend.search(

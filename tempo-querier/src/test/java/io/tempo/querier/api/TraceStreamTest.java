@@ -17,6 +17,7 @@ import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestServers;
 import io.tempo.core.testing.Traces;
 import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LargeTraces;
 import io.tempo.querier.frontend.LocalWorkers;
@@ -60,7 +61,7 @@ final class TraceStreamTest {
     void start() throws Exception {
         kit = new FrontendKit(2L * SPANS * LargeTraces.BYTES_PER_SPAN);
         LargeTraces.storeHalves(kit, 1, SPANS);
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         workers =
                 new LocalWorkers(
                         kit.queue,

@@ -13,7 +13,7 @@ import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.testing.TestSpans;
-import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.remote.MemoryPart;
@@ -68,7 +68,7 @@ final class ExpiredSpansTest {
         JobRunner querier =
                 (job, control) -> {
                     evicted.compareAndSet(false, job.task() instanceof SearchTask);
-                    return new Querier(kit.store).run(job, control);
+                    return TestQueriers.of(kit.store).run(job, control);
                 };
 
         try (var _ = new LocalWorkers(kit.queue, querier, 2, 2, 0);
@@ -147,7 +147,7 @@ final class ExpiredSpansTest {
         for (int block = 1; block < FrontendKit.BLOCKS; block++) {
             kit.list(block);
         }
-        try (var _ = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
+        try (var _ = new LocalWorkers(kit.queue, TestQueriers.of(kit.store), 2, 2, 0);
                 JobQueue _ = kit.queue) {
             return kit.frontend.metrics(
                     FrontendKit.query(),

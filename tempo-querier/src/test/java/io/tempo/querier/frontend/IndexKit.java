@@ -26,6 +26,7 @@ import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.Querier;
 import io.tempo.querier.ScanScheduler;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.JobRunner;
 
 import java.io.ByteArrayOutputStream;
@@ -68,7 +69,7 @@ public final class IndexKit {
         private final LocalWorkers workers;
 
         Server(long answerBytes) {
-            this(FrontendKit.memory(answerBytes), ScanScheduler.standalone());
+            this(FrontendKit.memory(answerBytes), TestQueriers.scheduler());
         }
 
         Server(QueryMemory memory, ScanScheduler scans) {
@@ -88,8 +89,7 @@ public final class IndexKit {
                             memory,
                             metrics,
                             Clock.systemUTC());
-            querier =
-                    new Querier(own, liveStores).with(scans, new IndexStore(own, 32 << 20), false);
+            querier = new Querier(own, liveStores, scans, new IndexStore(own, 32 << 20), false);
             workers = new LocalWorkers(queue, wire.apply(querier), 2, 2, 0);
         }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.testing.Ownerships;
 import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -95,7 +96,7 @@ final class JobQueueTest {
     }
 
     private void doJob(JobQueue.Assignment job) {
-        job.succeed(new Querier(kit.store).run(job.job(), job.control()));
+        job.succeed(TestQueriers.of(kit.store).run(job.job(), job.control()));
     }
 
     @Test
@@ -191,7 +192,7 @@ final class JobQueueTest {
         JobQueue.Assignment last = leaving.jobs.take();
         connection.close();
         assertThat(kit.queue.slots()).isZero();
-        LocalWorkers staying = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
+        LocalWorkers staying = new LocalWorkers(kit.queue, TestQueriers.of(kit.store), 2, 2, 0);
         last.returned();
         assertThat(answer.get().traces()).hasSize(FrontendKit.TRACES);
         assertThat(leaving.jobs).as("it has left").isEmpty();
@@ -277,7 +278,7 @@ final class JobQueueTest {
                     public void dismiss() {}
                 });
         CompletableFuture<SearchAnswer> answer = search();
-        LocalWorkers staying = new LocalWorkers(kit.queue, new Querier(kit.store), 2, 2, 0);
+        LocalWorkers staying = new LocalWorkers(kit.queue, TestQueriers.of(kit.store), 2, 2, 0);
         assertThat(answer.get().traces()).hasSize(FrontendKit.TRACES);
         assertThat(asked).hasValue(1);
         staying.close();
@@ -355,7 +356,7 @@ final class JobQueueTest {
     @Test
     void smallBlocksShareAsManyJobsAsCanScanAtATime() throws Exception {
         FrontendKit small = new FrontendKit("{}");
-        Querier querier = new Querier(small.store);
+        Querier querier = TestQueriers.of(small.store);
         try (JobQueue queue = small.queue) {
             queue.connect(
                     20,

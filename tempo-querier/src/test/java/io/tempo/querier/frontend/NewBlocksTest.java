@@ -12,7 +12,7 @@ import io.tempo.core.testing.Ownerships;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.ScanScheduler;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.remote.Wire;
@@ -266,7 +266,7 @@ final class NewBlocksTest {
             kit.liveStores =
                     Wire.to(
                             new WholeTraceProperties.LiveStores(
-                                    List.of(block), ScanScheduler.standalone()));
+                                    List.of(block), TestQueriers.scheduler()));
         } else {
             kit.live.add(block.meta());
         }

@@ -13,6 +13,7 @@ import io.tempo.core.testing.Eventually;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -75,7 +76,7 @@ final class QueryFrontendTest {
             FrontendKit kit = new FrontendKit();
             with(
                     kit,
-                    new Querier(kit.store),
+                    TestQueriers.of(kit.store),
                     width,
                     () -> {
                         answers.add(kit.searchText("{ status = error }", 15));
@@ -94,7 +95,7 @@ final class QueryFrontendTest {
         FrontendKit kit = new FrontendKit();
         with(
                 kit,
-                new Querier(kit.store),
+                TestQueriers.of(kit.store),
                 2,
                 () -> {
                     MetricsAnswer answer =
@@ -117,7 +118,7 @@ final class QueryFrontendTest {
     void olderBlocksAreLeftOutOnceEnoughIsFound() throws Exception {
         FrontendKit kit = new FrontendKit();
         AtomicInteger done = new AtomicInteger();
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         // A job begins when what was found before is known.
         Semaphore go = new Semaphore(1);
         with(
@@ -147,7 +148,7 @@ final class QueryFrontendTest {
     @Test
     void aJobThatFindsDataUnreadableIsDoneAgainThenReported() throws Exception {
         FrontendKit kit = new FrontendKit();
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         with(
                 kit,
                 (job, control) -> {
@@ -189,7 +190,7 @@ final class QueryFrontendTest {
             throws Exception {
         FrontendKit kit = new FrontendKit();
         kit.poll();
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         AtomicBoolean merge = new AtomicBoolean();
         with(
                 kit,
@@ -218,7 +219,7 @@ final class QueryFrontendTest {
         kit.objects.delete("single-tenant/" + FrontendKit.id(4) + "/data.parquet");
         with(
                 kit,
-                new Querier(kit.store),
+                TestQueriers.of(kit.store),
                 2,
                 () -> {
                     for (int i = 0; i < 2; i++) {
@@ -234,7 +235,7 @@ final class QueryFrontendTest {
     @Test
     void aQuerierThatLosesAJobIsNotTheEndOfIt() throws Exception {
         FrontendKit kit = new FrontendKit();
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         AtomicInteger losses = new AtomicInteger();
         ExecutorService threads = Executors.newFixedThreadPool(2);
         kit.queue.connect(
@@ -320,7 +321,7 @@ final class QueryFrontendTest {
         AtomicBoolean gone = new AtomicBoolean();
         CountDownLatch reading = new CountDownLatch(1);
         CountDownLatch bucket = new CountDownLatch(1);
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         with(
                 kit,
                 (job, control) -> {
@@ -450,7 +451,7 @@ final class QueryFrontendTest {
         FrontendKit kit = new FrontendKit(100_000);
         with(
                 kit,
-                new Querier(kit.store),
+                TestQueriers.of(kit.store),
                 2,
                 () -> {
                     assertThatThrownBy(() -> search(kit, FrontendKit.query(), "{ }", 1000))
@@ -467,7 +468,7 @@ final class QueryFrontendTest {
         kit.answers.release(-unfetched);
         with(
                 kit,
-                new Querier(kit.store),
+                TestQueriers.of(kit.store),
                 2,
                 () -> {
                     assertThatThrownBy(() -> search(kit, FrontendKit.query(), "{ }", 1000))
@@ -490,7 +491,7 @@ final class QueryFrontendTest {
                         Explanation.NONE);
         with(
                 kit,
-                new Querier(kit.store),
+                TestQueriers.of(kit.store),
                 2,
                 () -> {
                     MetricsAnswer answer =
@@ -509,7 +510,7 @@ final class QueryFrontendTest {
     @Test
     void partialAnswersGrowTowardsThePast() throws Exception {
         FrontendKit kit = new FrontendKit();
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         Semaphore go = new Semaphore(0);
         List<Integer> complete = new ArrayList<>();
         with(
@@ -576,7 +577,7 @@ final class QueryFrontendTest {
         }
         stranded.poll();
 
-        try (var _ = new LocalWorkers(stranded.queue, new Querier(stranded.store), 2, 2, 0);
+        try (var _ = new LocalWorkers(stranded.queue, TestQueriers.of(stranded.store), 2, 2, 0);
                 JobQueue _ = stranded.queue) {
             TraceId id = FrontendKit.section(0).traceId(0);
             assertThat(stranded.trace(id, 0).trace().getResourceSpansCount()).isZero();

@@ -13,7 +13,7 @@ import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -75,7 +75,7 @@ final class ResultCacheTest {
         if (job.isScan()) {
             scanned.add(job.scope());
         }
-        return afterScan.apply(new Querier(kit.store).run(job, control));
+        return afterScan.apply(TestQueriers.of(kit.store).run(job, control));
     }
 
     @AfterEach

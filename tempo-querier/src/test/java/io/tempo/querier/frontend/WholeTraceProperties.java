@@ -28,6 +28,7 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.PartitionReader;
 import io.tempo.querier.ScanScheduler;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -270,7 +271,7 @@ final class WholeTraceProperties {
         }
         if (inCluster) {
             kit.recent = new RecentSource.Partitions(() -> Ownerships.withoutOwners(PARTITIONS));
-            kit.liveStores = Wire.to(new LiveStores(recent, ScanScheduler.standalone()));
+            kit.liveStores = Wire.to(new LiveStores(recent, TestQueriers.scheduler()));
             kit.wire = Wire::to;
         } else {
             kit.recent = new RecentSource.InProcess(_ -> new FixedView(Set.of(), recent, () -> {}));

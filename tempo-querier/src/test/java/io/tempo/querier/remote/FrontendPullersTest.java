@@ -15,6 +15,7 @@ import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestServers;
 import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.job.JobRunner;
 
@@ -112,7 +113,7 @@ final class FrontendPullersTest {
         Endpoint one = serve(first);
         Endpoint two = serve(second);
         assertThat(first.queue.slots()).isZero();
-        FrontendPullers querier = querier(6, 0, new Querier(first.store));
+        FrontendPullers querier = querier(6, 0, TestQueriers.of(first.store));
         assertThat(querier.unreadyReason().orElseThrow()).contains("frontends:9095");
         known = List.of(one);
         awaitSlots(6, 0);
@@ -141,7 +142,7 @@ final class FrontendPullersTest {
         Endpoint one = serve(first);
         Endpoint two = serve(second);
         known = List.of(one, two);
-        querier(4, 0, new Querier(first.store));
+        querier(4, 0, TestQueriers.of(first.store));
         awaitSlots(2, 2);
         // An answer shows that the querier knows of the connection, too.
         assertThat(first.searchText("{ status = error }", 10)).contains("TraceMatch");
@@ -157,7 +158,7 @@ final class FrontendPullersTest {
     @Test
     void moreFrontendsThanSlotsHaveOneEach() throws Exception {
         known = List.of(serve(first), serve(second));
-        querier(1, 0, new Querier(first.store));
+        querier(1, 0, TestQueriers.of(first.store));
         awaitSlots(1, 1);
         assertThat(first.searchText("{ }", 1000)).isEqualTo(second.searchText("{ }", 1000));
     }
@@ -165,7 +166,7 @@ final class FrontendPullersTest {
     @Test
     void eachFrontendMayHaveAsManySlots() throws Exception {
         known = List.of(serve(first), serve(second));
-        querier(1, 3, new Querier(first.store));
+        querier(1, 3, TestQueriers.of(first.store));
         awaitSlots(3, 3);
     }
 
@@ -174,7 +175,7 @@ final class FrontendPullersTest {
         Endpoint one = serve(first);
         Endpoint absent = Endpoint.of("127.0.0.1", 1);
         known = List.of(absent, one);
-        FrontendPullers querier = querier(4, 0, new Querier(first.store));
+        FrontendPullers querier = querier(4, 0, TestQueriers.of(first.store));
         awaitSlots(2, 0);
         Eventually.value("the querier is ready", querier::unreadyReason, Optional::isEmpty);
     }
@@ -186,7 +187,7 @@ final class FrontendPullersTest {
         CountDownLatch gate = new CountDownLatch(1);
         AtomicInteger cancelled = new AtomicInteger();
         AtomicInteger jobs = new AtomicInteger();
-        Querier real = new Querier(first.store);
+        Querier real = TestQueriers.of(first.store);
         JobRunner slow =
                 (job, control) -> {
                     jobs.incrementAndGet();
@@ -247,12 +248,12 @@ final class FrontendPullersTest {
     void queriersComeAndGoAndNoQueryFails() throws Exception {
         known = List.of(serve(first));
         String expected;
-        try (FrontendPullers one = querier(2, 0, new Querier(first.store))) {
+        try (FrontendPullers one = querier(2, 0, TestQueriers.of(first.store))) {
             expected = first.searchText("{ status = error }", 50);
             assertThat(one.unreadyReason()).isEmpty();
         }
         for (int round = 0; round < 5; round++) {
-            FrontendPullers old = querier(2, 0, new Querier(first.store));
+            FrontendPullers old = querier(2, 0, TestQueriers.of(first.store));
             Eventually.until("the first frontend has slots", () -> first.queue.slots() > 0);
             CompletableFuture<String> answer =
                     CompletableFuture.supplyAsync(
@@ -263,7 +264,7 @@ final class FrontendPullersTest {
                                     throw new AssertionError(e);
                                 }
                             });
-            try (FrontendPullers next = querier(2, 0, new Querier(first.store))) {
+            try (FrontendPullers next = querier(2, 0, TestQueriers.of(first.store))) {
                 Eventually.value(
                         "the next querier is ready", next::unreadyReason, Optional::isEmpty);
                 old.close();
@@ -293,7 +294,7 @@ final class FrontendPullersTest {
                                 "querier: {frontend_worker: {frontend_address: %s}}"
                                         .formatted(address))
                         .querier();
-        FrontendPullers.open(InternalToken.NONE, config, 0, 0, LONG, new Querier(first.store));
+        FrontendPullers.open(InternalToken.NONE, config, 0, 0, LONG, TestQueriers.of(first.store));
     }
 
     @Test

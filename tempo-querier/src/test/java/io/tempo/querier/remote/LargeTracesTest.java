@@ -15,6 +15,7 @@ import io.tempo.core.testing.Ownerships;
 import io.tempo.core.testing.TestServers;
 import io.tempo.core.testing.Traces;
 import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LargeTraces;
 import io.tempo.querier.job.JobRunner;
@@ -93,7 +94,7 @@ final class LargeTracesTest {
         int spans = 80;
         assertThat(traces * spans * LargeTraces.BYTES_PER_SPAN).isGreaterThan(10 * MAX_MESSAGE);
         LargeTraces.storeHalves(kit, traces, spans);
-        querier(kit, new Querier(kit.store));
+        querier(kit, TestQueriers.of(kit.store));
         String found = kit.searchText("{ name = \"large\" }", traces);
         assertThat(found.split("TraceMatch\\[")).hasSize(traces + 1);
         assertThat(found)
@@ -107,7 +108,7 @@ final class LargeTracesTest {
         int spans = 500;
         assertThat(spans * LargeTraces.BYTES_PER_SPAN).isGreaterThan(4 * MAX_MESSAGE);
         LargeTraces.storeHalves(kit, 1, spans);
-        querier(kit, new Querier(kit.store));
+        querier(kit, TestQueriers.of(kit.store));
         FrontendKit.CutTrace found = kit.trace(LargeTraces.id(0), 0);
         assertThat(found.isCut()).isFalse();
         assertThat(LargeTraces.sorted(found.trace())).isEqualTo(LargeTraces.whole(0, spans));
@@ -119,7 +120,7 @@ final class LargeTracesTest {
         int spans = 6_000;
         LargeTraces.storeHalves(kit, 1, spans);
         AtomicInteger answers = new AtomicInteger();
-        Querier querier = new Querier(kit.store);
+        Querier querier = TestQueriers.of(kit.store);
         querier(
                 kit,
                 (job, control) -> {
@@ -139,7 +140,7 @@ final class LargeTracesTest {
     void aTraceOverTheTenantsLimitIsCutToItsOldestSpans() throws Exception {
         FrontendKit kit = new FrontendKit();
         LargeTraces.storeHalves(kit, 1, 500);
-        querier(kit, new Querier(kit.store));
+        querier(kit, TestQueriers.of(kit.store));
         int limit = 2 * MAX_MESSAGE;
         FrontendKit.CutTrace found = kit.trace(LargeTraces.id(0), limit);
         assertThat(found.isCut()).isTrue();
@@ -179,7 +180,7 @@ final class LargeTracesTest {
                         channels(),
                         () -> new PartitionOwnership(List.of(List.of(store.member()))),
                         () -> {});
-        querier(kit, new Querier(kit.store, client));
+        querier(kit, TestQueriers.of(kit.store, client));
         FrontendKit.CutTrace found = kit.trace(LargeTraces.id(0), 0);
         assertThat(LargeTraces.sorted(found.trace())).isEqualTo(LargeTraces.whole(0, spans));
     }

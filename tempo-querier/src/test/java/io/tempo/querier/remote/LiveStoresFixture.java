@@ -16,7 +16,7 @@ import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.testing.Ownerships;
 import io.tempo.core.testing.TestServers;
-import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LocalWorkers;
 
@@ -84,7 +84,8 @@ abstract class LiveStoresFixture {
         }
         someTrace = FrontendKit.section(4).traceId(0).toHex();
         FrontendKit all = new FrontendKit();
-        try (LocalWorkers queriers = new LocalWorkers(all.queue, new Querier(all.store), 2, 2, 0);
+        try (LocalWorkers queriers =
+                        new LocalWorkers(all.queue, TestQueriers.of(all.store), 2, 2, 0);
                 var queue = all.queue) {
             EXPECTED.putAll(answers(all));
         }
@@ -178,7 +179,7 @@ abstract class LiveStoresFixture {
                                 0,
                                 config(1).backoffConfig()),
                         channels(16 << 20),
-                        new Querier(kit.store, client),
+                        TestQueriers.of(kit.store, client),
                         workers));
     }
 

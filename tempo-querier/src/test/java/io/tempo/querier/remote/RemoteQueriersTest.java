@@ -17,6 +17,7 @@ import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestServers;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.Querier;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.LocalWorkers;
 import io.tempo.querier.frontend.PartialAnswers;
@@ -136,8 +137,8 @@ final class RemoteQueriersTest {
     @Test
     void answersAreThoseOfQueriersInTheProcess() throws Exception {
         FrontendKit local = new FrontendKit();
-        LocalWorkers workers = new LocalWorkers(local.queue, new Querier(local.store), 2, 2, 0);
-        try (JobPuller querier = querier(new Querier(kit.store), 3, MAX_MESSAGE)) {
+        LocalWorkers workers = new LocalWorkers(local.queue, TestQueriers.of(local.store), 2, 2, 0);
+        try (JobPuller querier = querier(TestQueriers.of(kit.store), 3, MAX_MESSAGE)) {
             for (String query : SEARCHES) {
                 assertThat(kit.searchText(query, 12))
                         .as(query)
@@ -159,7 +160,7 @@ final class RemoteQueriersTest {
 
     @Test
     void itHasNoMoreScansAtATimeThanItSays() throws Exception {
-        Querier real = new Querier(kit.store);
+        Querier real = TestQueriers.of(kit.store);
         AtomicInteger running = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         JobRunner counting =
@@ -180,7 +181,7 @@ final class RemoteQueriersTest {
 
     @Test
     void scansThatWaitForABucketAreUnderWayTogether() throws Exception {
-        Querier real = new Querier(kit.store);
+        Querier real = TestQueriers.of(kit.store);
         AtomicInteger begun = new AtomicInteger();
         JobRunner waiting =
                 (job, control) -> {
@@ -196,7 +197,7 @@ final class RemoteQueriersTest {
     @Test
     void resultsAreCachedForOtherRangesAndComeInPages() throws Exception {
         kit.results.resize(1 << 24);
-        try (var _ = querier(new Querier(kit.store), 2, MAX_MESSAGE)) {
+        try (var _ = querier(TestQueriers.of(kit.store), 2, MAX_MESSAGE)) {
             List<TraceMatch> traces = new ArrayList<>();
             Optional<SearchPage> page = Optional.of(SearchPage.FIRST);
             while (page.isPresent()) {
@@ -216,7 +217,7 @@ final class RemoteQueriersTest {
 
     @Test
     void aSearchForSomeTracesFindsNoOthers() throws Exception {
-        try (var _ = querier(new Querier(kit.store), 2, MAX_MESSAGE)) {
+        try (var _ = querier(TestQueriers.of(kit.store), 2, MAX_MESSAGE)) {
             SearchTask all = FrontendKit.search("{ }", 1000);
             TraceId oldest = search(all, SearchPage.FIRST).traces().getLast().traceId();
             assertThat(search(all.only(Set.of(oldest)), SearchPage.FIRST).traces())
@@ -243,7 +244,7 @@ final class RemoteQueriersTest {
                         MAX_MESSAGE);
         CompletableFuture<String> answer = CompletableFuture.supplyAsync(this::everything);
         stuck.await();
-        try (JobPuller staying = querier(new Querier(kit.store), 2, MAX_MESSAGE)) {
+        try (JobPuller staying = querier(TestQueriers.of(kit.store), 2, MAX_MESSAGE)) {
             leaving.close();
             assertThat(answer.get().split("TraceMatch\\[")).hasSize(FrontendKit.TRACES + 1);
             assertThat(staying.isConnected()).isTrue();
@@ -261,7 +262,7 @@ final class RemoteQueriersTest {
     @Test
     void aQuerierThatComesLateIsGivenWhatWaits() throws Exception {
         CompletableFuture<String> answer = CompletableFuture.supplyAsync(this::everything);
-        try (JobPuller late = querier(new Querier(kit.store), 1, MAX_MESSAGE)) {
+        try (JobPuller late = querier(TestQueriers.of(kit.store), 1, MAX_MESSAGE)) {
             assertThat(answer.get()).contains("TraceMatch");
             assertThat(late.isConnected()).isTrue();
         }
@@ -291,7 +292,7 @@ final class RemoteQueriersTest {
 
     @Test
     void anAnswerThatFitsInNoMessageIsSaidToBeTooLarge() throws Exception {
-        try (JobPuller querier = querier(new Querier(kit.store), 1, 100)) {
+        try (JobPuller querier = querier(TestQueriers.of(kit.store), 1, 100)) {
             assertThatThrownBy(() -> kit.searchText("{ }", 100))
                     .isInstanceOf(AnswerTooLargeException.class)
                     .hasMessageContaining("more than fit in a message");
@@ -306,7 +307,7 @@ final class RemoteQueriersTest {
         Server strict = builder.build();
         strict.start().join();
         address = "localhost:" + strict.activeLocalPort();
-        try (JobPuller querier = querier(new Querier(kit.store), 1, MAX_MESSAGE)) {
+        try (JobPuller querier = querier(TestQueriers.of(kit.store), 1, MAX_MESSAGE)) {
             assertThatThrownBy(() -> kit.searchText("{ }", 100))
                     .isInstanceOf(AnswerTooLargeException.class)
                     .hasMessageContaining("more than fit in a message");
@@ -332,7 +333,8 @@ final class RemoteQueriersTest {
         JobPuller.Settings settings =
                 new JobPuller.Settings(
                         Endpoint.parse(address), "small", 1, 0, 0, config.backoffConfig());
-        try (JobPuller querier = new JobPuller(settings, small, new Querier(kit.store), workers)) {
+        try (JobPuller querier =
+                new JobPuller(settings, small, TestQueriers.of(kit.store), workers)) {
             String longQuery = "{ name = \"" + "x".repeat(4000) + "\" }";
             assertThatThrownBy(() -> kit.searchText(longQuery, 1))
                     .isInstanceOf(IllegalStateException.class)
@@ -377,7 +379,7 @@ final class RemoteQueriersTest {
 
     @Test
     void aQuerierThatIsStuckInACancelledJobGetsNoOther() throws Exception {
-        Querier real = new Querier(kit.store);
+        Querier real = TestQueriers.of(kit.store);
         CountDownLatch working = new CountDownLatch(1);
         CountDownLatch gate = new CountDownLatch(1);
         AtomicBoolean gone = new AtomicBoolean();
@@ -493,7 +495,7 @@ final class RemoteQueriersTest {
                 wire.cut = true;
                 // Where nobody has to answer within a second to be thought alive.
                 address = "127.0.0.1:" + server.activeLocalPort();
-                try (JobPuller staying = querier(new Querier(kit.store), 1, MAX_MESSAGE)) {
+                try (JobPuller staying = querier(TestQueriers.of(kit.store), 1, MAX_MESSAGE)) {
                     assertThat(answer.get().split("TraceMatch\\[")).hasSize(FrontendKit.TRACES + 1);
                     assertThat(staying.isConnected()).isTrue();
                 }

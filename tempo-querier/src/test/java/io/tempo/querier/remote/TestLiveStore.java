@@ -12,7 +12,7 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.testing.TestServers;
 import io.tempo.querier.PartitionReader;
-import io.tempo.querier.ScanScheduler;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.FrontendKit;
 
 import java.time.Duration;
@@ -55,8 +55,9 @@ final class TestLiveStore implements RecentPartitions, AutoCloseable {
                                 settings.concurrency(),
                                 true,
                                 FrontendKit.CLOCK,
-                                ScanScheduler.standalone(),
-                                metrics), settings);
+                                TestQueriers.scheduler(),
+                                metrics),
+                        settings);
         ServerBuilder builder = TestServers.builder();
         service.register(builder);
         server = builder.build();

@@ -28,7 +28,7 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.livestore.SteppedLiveStore;
 import io.tempo.querier.Querier;
-import io.tempo.querier.ScanScheduler;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 
@@ -125,7 +125,12 @@ class QuerySequencesTest {
         final LocalWorkers workers =
                 new LocalWorkers(
                         queue,
-                        new Querier(store).with(ScanScheduler.standalone(), indexes, false),
+                        new Querier(
+                                store,
+                                Querier.NO_PARTITIONS,
+                                TestQueriers.scheduler(),
+                                indexes,
+                                false),
                         2,
                         2,
                         0);
