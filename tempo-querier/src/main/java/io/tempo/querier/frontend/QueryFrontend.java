@@ -108,14 +108,14 @@ public final class QueryFrontend {
     public TagAnswer<TagNames> tagNames(
             QueryContext query, TagNamesTask task, PartialAnswers<TagAnswer<TagNames>> partial)
             throws InterruptedException {
-        return answer(query, session -> TagMerger.of(task).answer(session, partial));
+        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), partial));
     }
 
     /** Values of a tag. */
     public TagAnswer<TagValues> tagValues(
             QueryContext query, TagValuesTask task, PartialAnswers<TagAnswer<TagValues>> partial)
             throws InterruptedException {
-        return answer(query, session -> TagMerger.of(task).answer(session, partial));
+        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), partial));
     }
 
     /**
