@@ -137,7 +137,7 @@ final class JobPlanner {
     private void add(TenantId tenant, LivePart live) {
         Job job = new Job(tenant, task, new Scope.Live(live));
         String place = live.blockId().toString();
-        jobs.add(new PlannedJob(job, place, 0, live.startNanos(), live.endNanos(), 0));
+        jobs.add(new PlannedJob(job, place, live.startNanos(), live.endNanos()));
     }
 
     /** Jobs on blocks that are not cut. Those that share one are neighbours in time. */
@@ -174,18 +174,15 @@ final class JobPlanner {
     }
 
     private PlannedJob jobOn(TenantId tenant, List<BlockMeta> blocks) {
-        long bytes = blocks.stream().mapToLong(BlockMeta::size).sum();
         if (blocks.size() == 1) {
             Scope block = new Scope.StoredBlock(blocks.getFirst(), 0, 1);
-            return PlannedJob.of(new Job(tenant, task, block), 0, bytes);
+            return PlannedJob.of(new Job(tenant, task, block));
         }
         return new PlannedJob(
                 new Job(tenant, task, new Scope.Places(List.of(), blocks)),
                 Scope.Places.name(blocks),
-                0,
                 blocks.stream().mapToLong(BlockMeta::startNanos).min().orElseThrow(),
-                blocks.stream().mapToLong(BlockMeta::startsByNanos).max().orElseThrow(),
-                bytes);
+                blocks.stream().mapToLong(BlockMeta::startsByNanos).max().orElseThrow());
     }
 
     private interface ScopeOfRowGroups {
@@ -197,8 +194,7 @@ final class JobPlanner {
         int step = Math.clamp(targetBytes / bytesPerRowGroup, 1, mostRowGroups);
         for (int from = 0; from < rowGroups; from += step) {
             int to = Math.min(rowGroups, from + step);
-            Job job = new Job(tenant, task, scope.of(from, to));
-            jobs.add(PlannedJob.of(job, from, bytesPerRowGroup * (to - from)));
+            jobs.add(PlannedJob.of(new Job(tenant, task, scope.of(from, to))));
         }
     }
 }

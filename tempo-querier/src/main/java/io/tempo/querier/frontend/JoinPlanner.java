@@ -145,9 +145,7 @@ final class JoinPlanner {
         return new PlannedJob(
                 new Job(shares.getFirst().tenant(), task, new Scope.Shares(shares)),
                 Scope.Shares.NAME,
-                0,
                 times.min(),
-                end,
-                0);
+                end);
     }
 }

@@ -136,7 +136,7 @@ public final class PageQueries {
                             ? some.name()
                             : one.key().toString();
             Job job = new Job(one.tenant(), task, one.place());
-            jobs.add(new PlannedJob(job, name, 0, one.times().min(), one.times().max(), 0));
+            jobs.add(new PlannedJob(job, name, one.times().min(), one.times().max()));
         }
         jobs.sort(PlannedJob.NEWEST_FIRST);
         return jobs;

@@ -11,30 +11,27 @@ import java.util.stream.IntStream;
  * A job, and what its query has to know of it.
  *
  * @param place the block, or the block that live data is going to be
- * @param rowGroup the first, 0 for live data
  * @param startNanos no span of it starts earlier; unix time
  * @param endNanos no trace of it starts later
- * @param bytes how much data it looks at, roughly; 0 for live data
  */
-public record PlannedJob(
-        Job job, String place, int rowGroup, long startNanos, long endNanos, long bytes) {
+public record PlannedJob(Job job, String place, long startNanos, long endNanos) {
 
+    /** Sorting is stable, so the row groups of a block keep their order. */
     public static final Comparator<PlannedJob> NEWEST_FIRST =
             Comparator.comparingLong(PlannedJob::endNanos)
                     .reversed()
-                    .thenComparing(PlannedJob::place)
-                    .thenComparingInt(PlannedJob::rowGroup);
+                    .thenComparing(PlannedJob::place);
 
     /** A job on a place of which nobody knows which times it has: it comes first. */
     public static PlannedJob ofAnyTime(Job job, String place) {
-        return new PlannedJob(job, place, 0, Long.MIN_VALUE, Long.MAX_VALUE, 0);
+        return new PlannedJob(job, place, Long.MIN_VALUE, Long.MAX_VALUE);
     }
 
     /** A job on row groups of one block. */
-    public static PlannedJob of(Job job, int rowGroup, long bytes) {
+    public static PlannedJob of(Job job) {
         BlockMeta meta = job.scope().block().orElseThrow();
         String place = meta.blockId().toString();
-        return new PlannedJob(job, place, rowGroup, meta.startNanos(), meta.startsByNanos(), bytes);
+        return new PlannedJob(job, place, meta.startNanos(), meta.startsByNanos());
     }
 
     /** A job on partitions of the span log. */
@@ -70,13 +67,13 @@ public record PlannedJob(
     /** Another task on the same data. */
     public PlannedJob with(Task<?> task) {
         Job other = new Job(job.tenant(), task, job.scope(), job.subset());
-        return new PlannedJob(other, place, rowGroup, startNanos, endNanos, bytes);
+        return new PlannedJob(other, place, startNanos, endNanos);
     }
 
     /** The same job on some of its traces. */
     public PlannedJob with(TraceSubset subset) {
         Job some = new Job(job.tenant(), job.task(), job.scope(), subset);
-        return new PlannedJob(some, place, rowGroup, startNanos, endNanos, bytes);
+        return new PlannedJob(some, place, startNanos, endNanos);
     }
 
     /**
@@ -92,9 +89,7 @@ public record PlannedJob(
         return new PlannedJob(
                 job.on(new Scope.StoredBlock(meta, 0, 1)),
                 meta.blockId().toString(),
-                0,
                 meta.startNanos(),
-                Math.min(endNanos, meta.startsByNanos()),
-                meta.size());
+                Math.min(endNanos, meta.startsByNanos()));
     }
 }

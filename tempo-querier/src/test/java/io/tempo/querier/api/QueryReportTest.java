@@ -120,10 +120,8 @@ final class QueryReportTest {
                                         FrontendKit.search("{ }", 1),
                                         new Scope.StoredBlock(meta, rowGroup, rowGroup + 1)),
                                 "block " + i,
-                                rowGroup,
                                 0,
-                                10,
-                                100);
+                                10);
                 if (rowGroup == 2) {
                     report.skipped(job, "enough");
                 } else {

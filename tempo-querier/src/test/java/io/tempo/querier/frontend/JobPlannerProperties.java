@@ -115,13 +115,13 @@ final class JobPlannerProperties {
                 case Scope.StoredBlock stored -> {
                     of.add(stored.meta());
                     for (int g = stored.fromRowGroup(); g < stored.toRowGroup(); g++) {
+                        assertThat(seen.getOrDefault(stored.meta().blockId(), Set.of())).hasSize(g);
                         once(seen, stored.meta(), g);
                     }
                 }
                 case Scope.Places places -> {
                     of.addAll(places.blocks());
-                    assertThat(job.bytes())
-                            .isEqualTo(of.stream().mapToLong(BlockMeta::size).sum())
+                    assertThat(of.stream().mapToLong(BlockMeta::size).sum())
                             .isLessThanOrEqualTo(target);
                     places.blocks().forEach(meta -> once(seen, meta, 0));
                 }

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 
 final class RampUpTest {
 
-    private static final PlannedJob STORED = new PlannedJob(null, "stored", 0, 0, 0, 1);
-    private static final PlannedJob RECENT = new PlannedJob(null, "recent", 0, 0, 0, 0);
+    private static final PlannedJob STORED = new PlannedJob(null, "stored", 0, 0);
+    private static final PlannedJob RECENT = new PlannedJob(null, "recent", 0, 0);
 
     private double found;
     private final RampUp ramp = new RampUp(2, RampUp.PATIENCE, STORED::equals, () -> found);

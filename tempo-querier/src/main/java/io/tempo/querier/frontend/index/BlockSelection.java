@@ -353,7 +353,6 @@ public final class BlockSelection {
 
     private List<PlannedJob> cut(PlannedJob planned, Scope.StoredBlock all) {
         Choice choice = choices.get(all.meta());
-        long rowGroupBytes = planned.bytes() / (all.toRowGroup() - all.fromRowGroup());
         List<PlannedJob> jobs = new ArrayList<>();
         int first = choice.rowGroups.nextSetBit(all.fromRowGroup());
         while (first >= 0 && first < all.toRowGroup()) {
@@ -365,14 +364,9 @@ public final class BlockSelection {
                 end++;
             }
             Scope scope = new Scope.StoredBlock(all.meta(), first, end, stripes);
+            Job job = new Job(planned.job().tenant(), planned.job().task(), scope);
             jobs.add(
-                    new PlannedJob(
-                            new Job(planned.job().tenant(), planned.job().task(), scope),
-                            planned.place(),
-                            first,
-                            planned.startNanos(),
-                            planned.endNanos(),
-                            rowGroupBytes * (end - first)));
+                    new PlannedJob(job, planned.place(), planned.startNanos(), planned.endNanos()));
             first = choice.rowGroups.nextSetBit(end);
         }
         return jobs;
@@ -390,13 +384,7 @@ public final class BlockSelection {
                     default -> List.of();
                 };
         long end = blocks.stream().mapToLong(this::endNanos).max().orElse(planned.endNanos());
-        return new PlannedJob(
-                planned.job(),
-                planned.place(),
-                planned.rowGroup(),
-                planned.startNanos(),
-                end,
-                planned.bytes());
+        return new PlannedJob(planned.job(), planned.place(), planned.startNanos(), end);
     }
 
     private long endNanos(BlockMeta meta) {
