@@ -208,7 +208,9 @@ final class Drawing {
         }
         boolean areAsTheyLook =
                 checked.isEmpty()
-                        ? doubtful.size() == one.members().size()
+                        ? one.members().stream()
+                                .filter(m -> found.containsKey(m.trace()))
+                                .allMatch(doubtful::contains)
                         : checked.stream().anyMatch(member -> isDoubtful(one, member));
         Set<StratumMember> unchecked = Sets.difference(Set.copyOf(doubtful), Set.copyOf(checked));
         return areAsTheyLook ? one : one.where(Predicate.not(unchecked::contains));

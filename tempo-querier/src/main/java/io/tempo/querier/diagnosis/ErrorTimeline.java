@@ -1,6 +1,8 @@
 package io.tempo.querier.diagnosis;
 
+import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.HashMultiset;
+import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Multiset;
 
 import io.tempo.core.census.Census;
@@ -12,6 +14,7 @@ import io.tempo.core.census.Tally;
 
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -29,6 +32,7 @@ final class ErrorTimeline {
     private final Population population;
     private final boolean withTrends;
     private final Census earlier;
+    private final ListMultimap<Stratum, Tally> storedErrors = ArrayListMultimap.create();
 
     /** All stored requests in each step, and in as long a time before the first. */
     private final double[] requests;
@@ -49,6 +53,10 @@ final class ErrorTimeline {
         this.withTrends = withTrends;
         requests = traces(population.storedCensus());
         earlierRequests = traces(earlier)[0];
+        population
+                .storedCensus()
+                .of(Kind.ERROR)
+                .forEach((error, tally) -> storedErrors.put(error.errorOnly(), tally));
         for (var error : earlier.of(Kind.ERROR).entrySet()) {
             earlierErrors.merge(error.getKey().errorOnly(), error.getValue().count(), Long::sum);
         }
@@ -81,7 +89,26 @@ final class ErrorTimeline {
         return group.describe(
                 population.selection(),
                 Arrays.stream(counts).mapToObj(Math::round).toList(),
-                withTrends ? unlessOver(trend(group, stored), stored) : "");
+                withTrends ? trend(group, stored) : "");
+    }
+
+    /** A sample has too few traces of most errors, so their counts in all traces decide then. */
+    private String trend(ErrorGroup group, double[] ofSelection) {
+        List<Stratum> keys = group.strata().stream().map(Stratum::errorOnly).distinct().toList();
+        double[] counts = population.isCounted() ? ofSelection : storedCounts(keys);
+        double earlier = keys.stream().mapToLong(key -> earlierErrors.getOrDefault(key, 0L)).sum();
+        return unlessOver(trend(counts, earlier), counts);
+    }
+
+    private double[] storedCounts(List<Stratum> keys) {
+        double[] counts = new double[requests.length];
+        for (Stratum key : keys) {
+            for (Tally tally : storedErrors.get(key)) {
+                double[] more = tally.bySteps(counts.length);
+                Arrays.setAll(counts, step -> counts[step] + more[step]);
+            }
+        }
+        return counts;
     }
 
     /**
@@ -118,20 +145,19 @@ final class ErrorTimeline {
                 : trend;
     }
 
-    private String trend(ErrorGroup group, double[] counts) {
+    private String trend(double[] counts, double earlier) {
         int first = (int) Arrays.stream(counts).takeWhile(count -> count == 0).count();
+        if (first == counts.length) {
+            // The census has too many errors to tell this one apart.
+            return "";
+        }
         double since = Math.max(1, Arrays.stream(requests).skip(first).sum());
         double quiet = Arrays.stream(requests).limit(first).sum();
-        double earlier =
-                group.strata().stream()
-                        .map(Stratum::errorOnly)
-                        .distinct()
-                        .mapToLong(key -> earlierErrors.getOrDefault(key, 0L))
-                        .sum();
+
         if (earlier == 0) {
-            return beginsAbruptly(group, counts, first, quiet + earlierRequests) ? "new" : "";
+            return beginsAbruptly(counts, first, quiet + earlierRequests) ? "new" : "";
         }
-        if (quiet >= since && beginsAbruptly(group, counts, first, quiet)) {
+        if (quiet >= since && beginsAbruptly(counts, first, quiet)) {
             return "growing";
         }
         double stored = Arrays.stream(counts).sum();
@@ -147,18 +173,13 @@ final class ErrorTimeline {
      * Whether so many requests without the error, before its first step, are unlikely to be chance.
      * They are compared with only as many after it, since a later burst says nothing about them.
      */
-    private boolean beginsAbruptly(ErrorGroup group, double[] counts, int first, double quiet) {
+    private boolean beginsAbruptly(double[] counts, int first, double quiet) {
         int last = first;
         double after = requests[first];
         while (after < quiet && last + 1 < requests.length) {
             after += requests[++last];
         }
         double seen = Arrays.stream(counts, first, last + 1).sum();
-        // Of a sample, only the drawn traces are evidence.
-        double evidence =
-                population.isCounted()
-                        ? 1
-                        : group.occurrences().size() / Arrays.stream(counts).sum();
-        return evidence * seen * Math.log1p(quiet / Math.max(1, after)) >= SURPRISE;
+        return seen * Math.log1p(quiet / Math.max(1, after)) >= SURPRISE;
     }
 }

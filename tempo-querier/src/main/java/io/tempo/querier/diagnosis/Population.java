@@ -20,11 +20,11 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
@@ -435,18 +435,19 @@ public final class Population {
 
     /**
      * Examines those of its traces of which some searches find a part, whether a sample has them or
-     * not. They should be few, since each is read from the blocks.
+     * not. Each is read from the blocks, so of many only those of the first searches are.
      */
     public List<WeightedTrace> lookUp(List<Selection> searches, Sample.Request request)
             throws InterruptedException {
-        Map<Double, StratumMember> byLot = new TreeMap<>();
+        Map<TraceId, StratumMember> found = new LinkedHashMap<>();
         for (Selection search : searches) {
-            source.find(search, source.maxFound()).forEach(one -> byLot.put(one.lot(), one));
+            source.find(search, source.maxFound())
+                    .forEach(one -> found.putIfAbsent(one.trace(), one));
         }
-        List<StratumMember> wanted = source.mayMatch(List.copyOf(byLot.values()), selection);
+        List<StratumMember> wanted = source.mayMatch(List.copyOf(found.values()), selection);
         List<StratumMember> read = wanted.stream().limit(Drawing.MAX_LOOKUPS).toList();
         lacksLookups |= read.size() < wanted.size();
-        double weight = (double) wanted.size() / Math.max(1, read.size());
+
         return source
                 .search(
                         request.traces().byLot(request.details()),
@@ -454,7 +455,7 @@ public final class Population {
                         read,
                         Copies.FIRST)
                 .stream()
-                .map(trace -> WeightedTrace.of(trace, weight))
+                .map(trace -> WeightedTrace.of(trace, 1))
                 .toList();
     }
 

@@ -86,6 +86,12 @@ public record Selection(String query, long startSeconds, long endSeconds) {
                         + " { … } | count() > 1");
     }
 
+    /** Likewise among the spans that the query itself keeps, if a stage can follow it. */
+    public Selection keptSpans(String filter, String stages) {
+        String piped = query + " | " + filter + stages;
+        return parses(piped) ? withQuery(piped) : spans(filter, stages);
+    }
+
     /** Whether {@link #spans} can use the query as an operand. */
     boolean canBeNarrowed() {
         return parses("(" + query + ") && ({ })") || parses("((" + query + ") && { }) | { }");

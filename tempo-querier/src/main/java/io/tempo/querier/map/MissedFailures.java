@@ -1,15 +1,18 @@
 package io.tempo.querier.map;
 
+import com.google.common.collect.Lists;
+
 import io.tempo.core.calls.Calls;
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.Services;
 import io.tempo.querier.diagnosis.Selection;
 
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -24,7 +27,7 @@ final class MissedFailures {
      */
     private static final int RARE_CALLS = 500;
 
-    private static final int MAX_CONDITIONS = 100;
+    private static final int GROUPS_PER_SEARCH = 100;
 
     private MissedFailures() {}
 
@@ -32,12 +35,11 @@ final class MissedFailures {
     static List<CallGroup> beside(List<CallGroup> sampled, MapSource source)
             throws InterruptedException {
         Set<List<String>> known = new HashSet<>();
-        Set<String> knownCallers = new HashSet<>();
+
         for (CallGroup group : sampled) {
             if (group.outcome() == SpanOutcome.FAILED) {
                 // A block may have this call without its answer.
                 known.addAll(List.of(ends(group), group.callerEnd()));
-                knownCallers.add(group.caller());
             }
         }
         Selection traces = source.population().selection();
@@ -48,26 +50,24 @@ final class MissedFailures {
         List<CallGroup> missing = CallGroup.find(source.ofAllTraces(), traces.everything(), failed);
         missing.removeIf(group -> known.contains(ends(group)));
         missing.sort(Comparator.comparingDouble(group -> group.calls().value()));
-        // Flat tables narrow a search by the failed end of a call, but not by its outcome.
-        Set<String> rare = new LinkedHashSet<>();
-        Set<String> others = new LinkedHashSet<>();
-        double calls = 0;
-        for (CallGroup group : missing) {
-            calls += group.calls().value();
-            if (group.isAnswered()) {
-                (calls <= RARE_CALLS ? rare : others).add(group.condition());
-            }
-            if (!knownCallers.contains(group.caller())) {
-                others.add(
-                        MapFields.equal(MapFields.SERVICE, group.caller()) + " && kind = client");
+        int rare = 0;
+        for (double calls = 0; rare < missing.size(); rare++) {
+            calls += missing.get(rare).calls().value();
+            if (calls > RARE_CALLS) {
+                break;
             }
         }
         List<Selection> searches = new ArrayList<>();
-        if (!rare.isEmpty()) {
-            searches.add(failing(traces.everything(), rare, source));
+        for (List<CallGroup> some : Lists.partition(missing.subList(0, rare), GROUPS_PER_SEARCH)) {
+            searches.add(failing(traces.everything(), some));
         }
-        if (!others.isEmpty()) {
-            searches.add(failing(traces, others, source));
+        List<CallGroup> frequent = missing.stream().skip(rare).limit(GROUPS_PER_SEARCH).toList();
+        if (!frequent.isEmpty()) {
+            searches.add(failing(traces, frequent));
+        }
+        if (rare + frequent.size() < missing.size()) {
+            source.warn(
+                    "Hundreds of connections fail, so some may be shown without their failures");
         }
         List<CallGroup> found = SampledCalls.callsIn(source.population(), searches);
         found.removeIf(
@@ -75,16 +75,22 @@ final class MissedFailures {
         return found;
     }
 
-    private static Selection failing(Selection traces, Set<String> conditions, MapSource source) {
-        if (conditions.size() > MAX_CONDITIONS) {
-            source.warn(
-                    "Hundreds of connections fail, so some may be shown without their failures");
-        }
-        String any =
-                conditions.stream()
-                        .limit(MAX_CONDITIONS)
-                        .collect(Collectors.joining(") || (", "((", "))"));
-        return SpanQueries.where(traces, SpanOutcome.FAILED.condition() + " && " + any, "");
+    /** Flat tables narrow a search by the outcome and the service of a span, not by its call. */
+    private static Selection failing(Selection traces, List<CallGroup> groups) {
+        String services =
+                anyOf(
+                        groups,
+                        one -> Services.condition(one.isAnswered() ? one.callee() : one.caller()));
+        String calls = anyOf(groups, CallGroup::condition);
+        return SpanQueries.where(
+                traces, String.join(" && ", SpanOutcome.FAILED.condition(), services, calls), "");
+    }
+
+    private static String anyOf(List<CallGroup> groups, Function<CallGroup, String> condition) {
+        return groups.stream()
+                .map(condition)
+                .distinct()
+                .collect(Collectors.joining(") || (", "((", "))"));
     }
 
     private static List<String> ends(CallGroup group) {

@@ -17,6 +17,6 @@ final class SpanQueries {
         // After a pipeline of several stages, TraceQL reaches only the spans that it has kept.
         return traces.canBeCounted()
                 ? traces.spans(filter, stages)
-                : traces.withQuery(traces.query() + " | " + filter + stages);
+                : traces.keptSpans(filter, stages);
     }
 }

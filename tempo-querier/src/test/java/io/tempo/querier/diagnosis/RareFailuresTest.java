@@ -10,6 +10,7 @@ import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.map.ServiceMap;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -25,6 +26,7 @@ class RareFailuresTest {
     static void store() {
         Call stock = server("stock", 1);
         Call locked = stock.failing("locked");
+        Call deadlock = client("web", 1).with("db.system", "postgresql").failing("deadlock");
         SOURCE.add(NOW, 8000, request("paid", stock))
                 .add(NOW, 4000, request("paid", locked))
                 .add(NOW, 2000, request("paid", handling("cart", stock)))
@@ -34,6 +36,8 @@ class RareFailuresTest {
                 .add(NOW, 2000, request("paid", handling("wishes", stock)))
                 .add(NOW, 2, request("paid", handling("wishes", locked)))
                 .add(NOW, 2000, request("paid", handling("gifts", stock)))
+                .add(NOW, 3000, server("web", 1, deadlock).ok().with("plan", "free"))
+                .add(NOW, 3, server("web", 1, deadlock).ok().with("plan", "paid"))
                 .add(NOW, 1, request("free", handling("gifts", locked)));
         // Some roots, which have the plan, are in another block than the rest of their traces.
         SOURCE.inBlocks(one -> one.getScopeSpans(0).getSpans(0).getName().equals("late") ? 1 : 0);
@@ -63,5 +67,23 @@ class RareFailuresTest {
                         tuple("service:wishes", "service:stock", 2L),
                         tuple("service:cart", "service:stock", 1L),
                         tuple("service:gifts", "service:stock", 0L));
+    }
+
+    @Test
+    void soDoesADatabaseWhoseCallerHasOtherFailures() throws Exception {
+        ServiceMap map = SOURCE.map(Selection.of("{ span.plan = `paid` }", NOW - 1, NOW + 99));
+
+        assertThat(map.edges())
+                .filteredOn(edge -> edge.to().startsWith("database:"))
+                .extracting(ServiceMap.Edge::failed)
+                .containsExactly(3L);
+    }
+
+    @Test
+    void anOperatorBetweenPipelinesIsNoSyntaxError() throws Exception {
+        String query =
+                "({ span.plan = `paid` } | count() > 0) && ({ kind = client } | count() > 1)";
+
+        assertThat(SOURCE.map(Selection.of(query, NOW - 1, NOW + 99)).edges()).isNotEmpty();
     }
 }

@@ -127,6 +127,41 @@ class ThousandsOfErrorsTest {
                 .containsExactly(tuple("tax", 1L));
     }
 
+    @Test
+    void failedCallsOfAQueryAreListedWhenNoneCanBeLookedUp() throws Exception {
+        SpanSource source = new SpanSource().add(NOW, 20_000, request(server("stock", 1)));
+        for (int job = 0; job < 130; job++) {
+            Call call = Call.client("job" + job, 1).with("db.system", "mysql").failing("deadlock");
+            Call failing = server("job" + job, 1, call).failing("deadlock");
+            source.add(NOW, 20, failing.with("plan", "free"))
+                    .add(NOW, 5, failing.with("plan", "paid"));
+        }
+        source.inBlocks(_ -> 0);
+        Selection free = RANGE.withQuery("{ span.plan = `free` }");
+
+        ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, free, 10));
+
+        assertThat(errors.groups().size() + errors.omittedGroups()).isEqualTo(130);
+    }
+
+    @Test
+    void theTrendsOfASampledQueryAreThoseOfTheCounts() throws Exception {
+        SpanSource source = new SpanSource();
+        for (long second : new long[] {BEFORE, NOW}) {
+            source.add(second, 4000, request(server("stock", 1)));
+        }
+        source.add(NOW, 12, request(server("fraud", 1).failing("no model")))
+                .inBlocks(
+                        one ->
+                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                        / 100_000_000_000L);
+        Selection free = RANGE.withQuery("{ span.plan = `free` }");
+
+        assertThat(source.ask(traces -> ErrorGroups.report(traces, free, 10)).groups())
+                .extracting(ErrorReport.Group::service, ErrorReport.Group::trend)
+                .containsExactly(tuple("fraud", "new"));
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {2399, 3000})
     void aFrequentErrorIsNotDescribedByOneTrace(int jobs) throws Exception {
