@@ -59,7 +59,7 @@ record Allocation(Set<Name> major, Set<Kind> crowded) {
                 crowded);
     }
 
-    private static double harm(Stratum error) {
+    static double harm(Stratum error) {
         return switch (error.outcome()) {
             case FAILED -> WORSE * WORSE;
             case HANDLED, BACKGROUND -> 1;

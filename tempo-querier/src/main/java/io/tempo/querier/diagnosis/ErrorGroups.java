@@ -40,6 +40,7 @@ public final class ErrorGroups {
     private final Population population;
     private final ErrorTimeline timeline;
     private final Occurrences errors;
+    private final MissedErrors missed;
     private final List<ErrorGroup> groups;
     private final List<String> warnings;
 
@@ -57,7 +58,16 @@ public final class ErrorGroups {
         errors = new Occurrences(population);
         Predicate<TraceCause> passedOn =
                 new Fragments(population.source().now()).passedOn(errors.all());
-        groups = group(errors.all().stream().filter(one -> !passedOn.test(one.error())).toList());
+        // Incidents need only frequent errors.
+        missed =
+                withTrends
+                        ? MissedErrors.beside(errors.all(), population)
+                        : new MissedErrors(population, List.of());
+        groups =
+                group(
+                        Stream.concat(errors.all().stream(), missed.all().stream())
+                                .filter(one -> !passedOn.test(one.error()))
+                                .toList());
         incompleteRequests =
                 errors.countExamined(
                         request -> request.details().errors().stream().allMatch(passedOn));
@@ -92,8 +102,10 @@ public final class ErrorGroups {
         ErrorGroups all = new ErrorGroups(population, true);
         for (ErrorGroup group : all.groups) {
             if (group.key().id().equals(id)) {
+                boolean isMissed = all.missed.all().containsAll(group.occurrences());
                 return Optional.of(
-                        new ImpactSearch(all.population, group).run(all.timeline.describe(group)));
+                        new ImpactSearch(isMissed ? all.missed.population() : all.population, group)
+                                .run(all.timeline.describe(group)));
             }
         }
         return Optional.empty();

@@ -434,11 +434,11 @@ public final class Population {
     }
 
     /**
-     * Examines those of its traces of which some searches find a part, whether a sample has them or
-     * not. Each is read from the blocks, so of many only those of the first searches are.
+     * Counts a kind of strata in those of its traces of which some searches find a part, whether a
+     * sample has them or not. Each is read from the blocks, so of many only those of the first
+     * searches are.
      */
-    public List<WeightedTrace> lookUp(List<Selection> searches, Sample.Request request)
-            throws InterruptedException {
+    public Population foundBy(List<Selection> searches, Kind kind) throws InterruptedException {
         Map<TraceId, StratumMember> found = new LinkedHashMap<>();
         for (Selection search : searches) {
             source.find(search, source.maxFound())
@@ -448,15 +448,12 @@ public final class Population {
         List<StratumMember> read = wanted.stream().limit(Drawing.MAX_LOOKUPS).toList();
         lacksLookups |= read.size() < wanted.size();
 
-        return source
-                .search(
-                        request.traces().byLot(request.details()),
-                        request.spans(),
-                        read,
-                        Copies.FIRST)
-                .stream()
-                .map(trace -> WeightedTrace.of(trace, 1))
-                .toList();
+        return counted(censusOf(kind::equals, read), Basis.FOUND, Weights.NONE);
+    }
+
+    /** Whether its samples lack no error for the reason that the query selects it seldom. */
+    public boolean hasAllErrors() {
+        return isCounted() || (isRare() && weights.errors <= 1);
     }
 
     /** The given traces, from any sample, that the selection has. */

@@ -16,11 +16,14 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -90,6 +93,14 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     public Selection keptSpans(String filter, String stages) {
         String piped = query + " | " + filter + stages;
         return parses(piped) ? withQuery(piped) : spans(filter, stages);
+    }
+
+    /** The TraceQL condition that any of those of some things holds; not for none. */
+    public static <T> String anyOf(Collection<T> things, Function<T, String> condition) {
+        return things.stream()
+                .map(condition)
+                .distinct()
+                .collect(Collectors.joining(") || (", "((", "))"));
     }
 
     /** Whether {@link #spans} can use the query as an operand. */

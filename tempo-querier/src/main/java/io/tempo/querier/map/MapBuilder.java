@@ -1,7 +1,6 @@
 package io.tempo.querier.map;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
-import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.traceql.metrics.Series;
@@ -80,11 +79,11 @@ public final class MapBuilder {
                     requests.get(service).rounded(),
                     failed.get(service).rounded());
         }
+        if (!population.hasAllErrors()) {
+            calls.addAll(MissedFailures.beside(calls, source));
+        }
         if (!population.isCounted()) {
-            // Of a rare query, all failed traces are examined unless they are many.
-            if (!population.isRare() || population.weight(Kind.ERROR) > 1) {
-                calls.addAll(MissedFailures.beside(calls, source));
-            }
+
             source.warn(
                     "The query finds many traces, so the figures are estimated from a sample, and"
                             + " rare connections without failures may be missing");

@@ -3,6 +3,7 @@ package io.tempo.querier.map;
 import com.google.common.collect.Lists;
 
 import io.tempo.core.calls.Calls;
+import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.names.Services;
 import io.tempo.querier.diagnosis.Selection;
@@ -12,8 +13,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * Finds the failed calls of the connections that have none in the sample of a query. That sample
@@ -69,7 +68,9 @@ final class MissedFailures {
             source.warn(
                     "Hundreds of connections fail, so some may be shown without their failures");
         }
-        List<CallGroup> found = SampledCalls.callsIn(source.population(), searches);
+        List<CallGroup> found = new ArrayList<>();
+        SampledCalls.ofQuery(source.population().foundBy(searches, Kind.TRACE))
+                .forEachSpan((span, count) -> found.addAll(CallGroup.of(span, count.marked())));
         found.removeIf(
                 group -> group.outcome() != SpanOutcome.FAILED || known.contains(ends(group)));
         return found;
@@ -78,19 +79,12 @@ final class MissedFailures {
     /** Flat tables narrow a search by the outcome and the service of a span, not by its call. */
     private static Selection failing(Selection traces, List<CallGroup> groups) {
         String services =
-                anyOf(
+                Selection.anyOf(
                         groups,
                         one -> Services.condition(one.isAnswered() ? one.callee() : one.caller()));
-        String calls = anyOf(groups, CallGroup::condition);
+        String calls = Selection.anyOf(groups, CallGroup::condition);
         return SpanQueries.where(
                 traces, String.join(" && ", SpanOutcome.FAILED.condition(), services, calls), "");
-    }
-
-    private static String anyOf(List<CallGroup> groups, Function<CallGroup, String> condition) {
-        return groups.stream()
-                .map(condition)
-                .distinct()
-                .collect(Collectors.joining(") || (", "((", "))"));
     }
 
     private static List<String> ends(CallGroup group) {

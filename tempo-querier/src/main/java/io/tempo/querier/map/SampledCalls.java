@@ -5,7 +5,6 @@ import com.google.common.collect.SetMultimap;
 
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.census.CensusPlan;
 import io.tempo.core.census.Stratum;
 import io.tempo.core.census.Stratum.Kind;
 import io.tempo.core.census.StratumMember;
@@ -56,13 +55,11 @@ final class SampledCalls {
     private SampledCalls(Population population, ToIntFunction<Stratum> sizes)
             throws InterruptedException {
         isCounted = population.isCounted();
-        sample = population.draw(sizes, request(population));
-    }
-
-    private static Sample.Request request(Population population) {
         Selection spans = SpanQueries.where(population.selection(), "true", SELECT);
-        return new Sample.Request(
-                spans, Optional.of(DetailsHint.ERRORS), 0, SampledCalls::isUnanswered);
+        var details = Optional.of(DetailsHint.ERRORS);
+        sample =
+                population.draw(
+                        sizes, new Sample.Request(spans, details, 0, SampledCalls::isUnanswered));
     }
 
     /** The traces of a query that finds too many to read them all. */
@@ -82,35 +79,13 @@ final class SampledCalls {
 
     /** Passes on each span that starts in the time range, with the number that it stands for. */
     void forEachSpan(BiConsumer<SpanMatch, Count> visitor) {
-        forEachSpan(sample.traces(), sample.plan(), isCounted, visitor);
-    }
-
-    private static void forEachSpan(
-            List<WeightedTrace> traces,
-            CensusPlan range,
-            boolean areAll,
-            BiConsumer<SpanMatch, Count> visitor) {
-        for (WeightedTrace one : traces) {
+        for (WeightedTrace one : sample.traces()) {
             for (SpanMatch span : spans(one.trace()).toList()) {
-                if (range.covers(TimeUnit.NANOSECONDS.toSeconds(span.startNanos()))) {
-                    visitor.accept(span, Count.of(one.weight(), areAll && one.weight() == 1));
+                if (sample.plan().covers(TimeUnit.NANOSECONDS.toSeconds(span.startNanos()))) {
+                    visitor.accept(span, Count.of(one.weight(), isCounted && one.weight() == 1));
                 }
             }
         }
-    }
-
-    /**
-     * The calls in those traces of a query that some searches find, see {@link Population#lookUp}.
-     */
-    static List<CallGroup> callsIn(Population population, List<Selection> searches)
-            throws InterruptedException {
-        List<CallGroup> calls = new ArrayList<>();
-        forEachSpan(
-                population.lookUp(searches, request(population)),
-                population.census().plan(),
-                false,
-                (span, count) -> calls.addAll(CallGroup.of(span, count)));
-        return calls;
     }
 
     /**

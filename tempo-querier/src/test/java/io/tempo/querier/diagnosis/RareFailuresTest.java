@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The map of a query that finds many traces. Rare calls fail with an error that is frequent, so a
+ * The pages of a query that finds many traces. Rare calls fail with an error that is frequent, so a
  * sample of that error does not have them.
  */
 class RareFailuresTest {
@@ -77,6 +77,22 @@ class RareFailuresTest {
                 .filteredOn(edge -> edge.to().startsWith("database:"))
                 .extracting(ServiceMap.Edge::failed)
                 .containsExactly(3L);
+    }
+
+    @Test
+    void anErrorThatIsFrequentOnlyInOtherTracesIsListed() throws Exception {
+        Selection paid = Selection.of("{ span.plan = `paid` }", NOW - 1, NOW + 99);
+
+        ErrorReport errors = SOURCE.ask(traces -> ErrorGroups.report(traces, paid, 10));
+
+        assertThat(errors.groups())
+                .extracting(ErrorReport.Group::message)
+                .containsExactly("locked", "deadlock");
+        String id = errors.groups().getLast().id();
+        ErrorImpact impact =
+                SOURCE.ask(traces -> ErrorGroups.impact(traces, paid, 10, id)).orElseThrow();
+        assertThat(impact.text()).startsWith("about 3 requests");
+        assertThat(impact.sample().traces()).isEqualTo(3);
     }
 
     @Test
