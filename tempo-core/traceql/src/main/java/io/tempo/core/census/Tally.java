@@ -7,23 +7,10 @@ import java.io.IOException;
 
 /** The counts of one stratum by step. Not thread-safe. */
 public final class Tally {
-    /** Durations are summed as their logarithms, in so many units for each doubling. */
-    private static final int LOG_UNITS = 8;
-
     private final CensusCells cells = new CensusCells();
-    private final CensusCells logDurations = new CensusCells();
     private long count;
     private long firstSecond = Long.MAX_VALUE;
     private long lastSecond;
-
-    /** The logarithm of a duration, in the units in which tallies sum it. */
-    public static int logOf(long nanos) {
-        // The exponent and the first bits of a double are its logarithm within 0.09.
-        long bits =
-                Double.doubleToRawLongBits(Math.max(1, nanos / 1000.0))
-                        - Double.doubleToRawLongBits(1);
-        return (int) (bits / ((1L << (Double.PRECISION - 1)) / LOG_UNITS));
-    }
 
     /** The exact number, without the weight of its stratum. */
     public long count() {
@@ -46,26 +33,12 @@ public final class Tally {
         return counts;
     }
 
-    /**
-     * Of operations, for each of so many steps the sum of log2 of their durations in microseconds.
-     */
-    public double[] logDurationsBySteps(int steps) {
-        double[] sums = new double[steps];
-        logDurations.forEach((step, _, more) -> sums[(int) step] += (double) more / LOG_UNITS);
-        return sums;
-    }
-
     /** Counts so many more at a second of a plan, in a {@linkplain CensusCells#binOf bin}. */
     public void add(CensusPlan plan, long second, int bin, long more) {
         cells.add(plan.stepOf(second), bin, more);
         count += more;
         firstSecond = Math.min(firstSecond, second);
         lastSecond = Math.max(lastSecond, second);
-    }
-
-    /** Adds a sum of {@linkplain #logOf logarithms} of durations at a second of a plan. */
-    public void addLogDurations(CensusPlan plan, long second, long sum) {
-        logDurations.add(plan.stepOf(second), 0, sum);
     }
 
     /**
@@ -78,13 +51,6 @@ public final class Tally {
                     long second = ofOther.startSecond() + step * ofOther.stepSeconds();
                     if (plan.covers(second)) {
                         add(plan, second, bin, more);
-                    }
-                });
-        other.logDurations.forEach(
-                (step, _, more) -> {
-                    long second = ofOther.startSecond() + step * ofOther.stepSeconds();
-                    if (plan.covers(second)) {
-                        addLogDurations(plan, second, more);
                     }
                 });
         if (ofOther.stepSeconds() > 1) {
@@ -106,12 +72,11 @@ public final class Tally {
     }
 
     long memoryBytes() {
-        return cells.memoryBytes() + logDurations.memoryBytes();
+        return cells.memoryBytes();
     }
 
     void write(CodedOutputStream out) throws IOException {
         cells.write(out);
-        logDurations.write(out);
         out.writeUInt64NoTag(firstSecond);
         out.writeUInt64NoTag(lastSecond);
     }
@@ -119,7 +84,6 @@ public final class Tally {
     static Tally read(CodedInputStream in, long steps) throws IOException {
         Tally tally = new Tally();
         tally.count = tally.cells.read(in, steps);
-        tally.logDurations.read(in, steps);
         tally.firstSecond = in.readUInt64();
         tally.lastSecond = in.readUInt64();
         return tally;

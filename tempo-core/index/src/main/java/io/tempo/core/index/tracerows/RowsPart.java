@@ -26,7 +26,7 @@ public final class RowsPart implements IndexPart {
     private static final String ERRORS = "error-rows.1";
 
     /** One page for the block. */
-    private static final String SUMS = "row-sums.1";
+    private static final String SUMS = "row-sums.2";
 
     /** One page for the block. */
     private static final String ROUTES = "route-series.1";
@@ -36,7 +36,7 @@ public final class RowsPart implements IndexPart {
 
     /** Whether the index of a block has this version of the part. */
     public static boolean isIn(IndexFile index) {
-        return index.pageCount(ROUTES) > 0;
+        return index.pageCount(SUMS) > 0;
     }
 
     /** The bytes that {@link #head} reads. */

@@ -12,13 +12,6 @@ import io.tempo.core.census.Tally;
  */
 public final class SpanCounter {
     private static final int SLOTS = 1 << 14;
-    private static final short[] LOGS = new short[Durations.BUCKETS];
-
-    static {
-        for (int bucket = 0; bucket < LOGS.length; bucket++) {
-            LOGS[bucket] = (short) Tally.logOf(Durations.nanosOf(bucket));
-        }
-    }
 
     private final Census census;
     private final CensusPlan plan;
@@ -26,12 +19,11 @@ public final class SpanCounter {
     private final double weight;
     private final Tally[] tallies;
 
-    // Each slot has a type, a second of a step, and the count and the logarithms of its spans.
+    // Each slot has a type, a second of a step, and the count of its spans.
     private final int[] types = new int[SLOTS];
     private final long[] steps = new long[SLOTS];
     private final long[] seconds = new long[SLOTS];
     private final int[] counts = new int[SLOTS];
-    private final long[] logs = new long[SLOTS];
 
     private long lastSecond = -1;
     private long lastStep;
@@ -64,7 +56,6 @@ public final class SpanCounter {
         }
         seconds[slot] = Math.min(seconds[slot], second);
         counts[slot]++;
-        logs[slot] += LOGS[duration];
     }
 
     /** Adds all that was counted to the census. */
@@ -82,9 +73,7 @@ public final class SpanCounter {
                 tallies[type] = plan.counts(stratum.kind()) ? census.tally(stratum) : new Tally();
             }
             tallies[type].add(plan, seconds[slot], 0, counts[slot]);
-            tallies[type].addLogDurations(plan, seconds[slot], logs[slot]);
             counts[slot] = 0;
-            logs[slot] = 0;
         }
     }
 
