@@ -5,6 +5,8 @@ import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.PhysicalType;
 
 import java.io.IOException;
+import java.util.Arrays;
+import java.util.IntSummaryStatistics;
 
 /**
  * The approximate decoded size of each row of a row group, with repeated strings counted each time.
@@ -23,8 +25,8 @@ public final class RowBytes {
     }
 
     /**
-     * Estimates a row group. Leaves of strings above {@code measuredBytes} are measured; the others
-     * are divided among the rows by their weights.
+     * Estimates a row group. Leaves of strings of which a row may have more than {@code
+     * measuredBytes} are measured; the others are divided among the rows by their weights.
      *
      * @param weights one for each row
      * @throws ParquetException if the file is damaged
@@ -32,19 +34,16 @@ public final class RowBytes {
     public static RowBytes of(ParquetFile file, int rowGroup, int[] weights, long measuredBytes)
             throws IOException {
         RowBytes rows = new RowBytes(file.rows(rowGroup));
+        IntSummaryStatistics weight = Arrays.stream(weights).summaryStatistics();
         long divided = 0;
         for (Leaf leaf : file.schema().leaves()) {
             ChunkMeta chunk = file.chunk(rowGroup, leaf.ordinal());
             if (file.mayHaveValues(rowGroup, leaf.ordinal())
-                    && !rows.measure(file, chunk, measuredBytes)) {
+                    && !rows.measure(file, chunk, weight, measuredBytes)) {
                 divided += file.decodedBytes(rowGroup, leaf.ordinal());
             }
         }
-        long total = 0;
-        for (int weight : weights) {
-            total += weight;
-        }
-        double perWeight = (double) divided / Math.max(1, total);
+        double perWeight = (double) divided / Math.max(1, weight.getSum());
         for (int row = 0; row < weights.length; row++) {
             rows.bytes[row] += (long) (perWeight * weights[row]);
         }
@@ -65,26 +64,33 @@ public final class RowBytes {
     }
 
     /** Adds the bytes of a chunk to its rows; false if it is not measured. */
-    private boolean measure(ParquetFile file, ChunkMeta chunk, long measuredBytes)
+    private boolean measure(
+            ParquetFile file, ChunkMeta chunk, IntSummaryStatistics weight, long measuredBytes)
             throws IOException {
         if (chunk.leaf().type() != PhysicalType.BYTE_ARRAY) {
             return false;
         }
         int rowGroup = chunk.rowGroup();
         int leaf = chunk.leaf().ordinal();
-        boolean isLarge = chunk.uncompressed() > measuredBytes;
         if (!file.hasDictionary(rowGroup, leaf)) {
-            return isLarge && addPages(file, chunk);
+            return chunk.uncompressed() > measuredBytes && addPages(file, chunk);
         }
-        long values = file.values(rowGroup, leaf);
+        long values = mostValuesOfRow(file, chunk, weight);
         // The first bound needs only the footer, the second one the dictionary.
-        if (isLarge
-                || (values * chunk.uncompressed() > measuredBytes
-                        && values * longest(file.dictionary(rowGroup, leaf)) > measuredBytes)) {
+        if (values * chunk.uncompressed() > measuredBytes
+                && values * longest(file.dictionary(rowGroup, leaf)) > measuredBytes) {
             addValues(file.read(rowGroup, leaf), chunk.leaf().maxDefinition());
             return true;
         }
         return false;
+    }
+
+    /** A leaf with about one entry for each unit of weight cannot have many of them in one row. */
+    private static long mostValuesOfRow(
+            ParquetFile file, ChunkMeta chunk, IntSummaryStatistics weight) {
+        long further = chunk.entries() - weight.getSum();
+        long values = file.values(chunk.rowGroup(), chunk.leaf().ordinal());
+        return further < 0 ? values : Math.min(values, weight.getMax() + further);
     }
 
     private static int longest(ByteStrings strings) {
