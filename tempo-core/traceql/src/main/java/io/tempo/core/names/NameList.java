@@ -1,5 +1,7 @@
 package io.tempo.core.names;
 
+import com.google.common.collect.ObjectArrays;
+
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
@@ -8,6 +10,7 @@ import io.tempo.core.model.ValueType;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BinaryOperator;
@@ -92,31 +95,72 @@ public final class NameList {
             AttributeScope scope,
             List<String> keys,
             UnaryOperator<String> function) {
-        IntUnaryOperator[] columns = new IntUnaryOperator[keys.size()];
-        return owner -> {
-            int id = NONE;
-            for (int k = 0; k < columns.length && id == NONE; k++) {
-                if (columns[k] == null) {
-                    columns[k] = valuesOf(table.attribute(scope, keys.get(k)), function);
-                }
-                id = columns[k].applyAsInt(owner);
-            }
-            return id;
-        };
+        return new AttributeNames(table, scope, keys.iterator(), function);
     }
 
-    private IntUnaryOperator valuesOf(AttributeColumn column, UnaryOperator<String> function) {
-        if (column == null) {
-            return _ -> NONE;
+    /** Most spellings are not in a table, and cost nothing once that is known. */
+    private final class AttributeNames implements IntUnaryOperator {
+        private final TraceTable table;
+        private final AttributeScope scope;
+        private final Iterator<String> unread;
+        private final UnaryOperator<String> function;
+        private ColumnNames[] columns = {};
+        private boolean hasUnread = true;
+
+        AttributeNames(
+                TraceTable table,
+                AttributeScope scope,
+                Iterator<String> keys,
+                UnaryOperator<String> function) {
+            this.table = table;
+            this.scope = scope;
+            this.unread = keys;
+            this.function = function;
         }
-        IntUnaryOperator strings = mapping(column.strings(), function);
-        LongToIntFunction numbers = cached(number -> idOf(function.apply(Long.toString(number))));
-        return owner ->
-                switch (column.types()[owner]) {
-                    case ValueType.STRING -> strings.applyAsInt((int) column.values()[owner]);
-                    case ValueType.INT -> numbers.applyAsInt(column.values()[owner]);
-                    default -> NONE;
-                };
+
+        @Override
+        public int applyAsInt(int owner) {
+            int id = NONE;
+            for (int k = 0; id == NONE && (k < columns.length || (hasUnread && readNext())); k++) {
+                id = columns[k].idOf(owner);
+            }
+            return id;
+        }
+
+        private boolean readNext() {
+            while (unread.hasNext()) {
+                AttributeColumn column = table.attribute(scope, unread.next());
+                if (column != null) {
+                    columns = ObjectArrays.concat(columns, new ColumnNames(column, function));
+                    return true;
+                }
+            }
+            hasUnread = false;
+            return false;
+        }
+    }
+
+    /** The names for the values of one column. */
+    private final class ColumnNames {
+        private final byte[] types;
+        private final long[] values;
+        private final IntUnaryOperator strings;
+        private final LongToIntFunction numbers;
+
+        ColumnNames(AttributeColumn column, UnaryOperator<String> function) {
+            types = column.types();
+            values = column.values();
+            strings = mapping(column.strings(), function);
+            numbers = cached(number -> NameList.this.idOf(function.apply(Long.toString(number))));
+        }
+
+        int idOf(int owner) {
+            return switch (types[owner]) {
+                case ValueType.STRING -> strings.applyAsInt((int) values[owner]);
+                case ValueType.INT -> numbers.applyAsInt(values[owner]);
+                default -> NONE;
+            };
+        }
     }
 
     /** A cache with two slots for each hash, so that frequent keys rarely evict each other. */

@@ -225,7 +225,10 @@ public final class Operations {
     }
 
     private int statement(int span) {
-        return switch (Systems.languageOf(names.text(systems.applyAsInt(span)))) {
+        int system = systems.applyAsInt(span);
+        return switch (system == NONE
+                ? Systems.Language.UNKNOWN
+                : Systems.languageOf(names.text(system))) {
             case SQL -> statements.applyAsInt(span);
             case OTHER -> NONE;
             case UNKNOWN -> statementsByWords.applyAsInt(span);

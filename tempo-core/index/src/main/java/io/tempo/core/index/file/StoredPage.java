@@ -17,7 +17,7 @@ public record StoredPage(ByteBuffer bytes, int rawLength) implements Weighed {
     /** A page without content. */
     public static final StoredPage EMPTY = raw(new byte[0]);
 
-    private static final int ZSTD_LEVEL = 3;
+    private static final int ZSTD_LEVEL = 1;
 
     /** Compresses content if that makes it smaller. */
     public static StoredPage of(byte[] content) {

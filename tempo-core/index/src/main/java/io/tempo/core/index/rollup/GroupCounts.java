@@ -18,6 +18,9 @@ final class GroupCounts {
     private static final int MAX_COUNT = (1 << COUNT_BITS) - 1;
     private static final long MAX_CELL = Long.MAX_VALUE / Layer.SECOND_NANOS;
 
+    private static final int DIGIT = 0xFF;
+    private static final int LEAST_RADIX_SORTED = 100;
+
     // Orders of the codes in the header.
     private static final int SMALL = 4;
     private static final int BIN = 12;
@@ -51,8 +54,39 @@ final class GroupCounts {
         }
     }
 
+    /** Sorts by place. A group's places lie close together, so a radix sort needs few passes. */
     void sort() {
-        Arrays.sort(entries, 0, size);
+        if (size < LEAST_RADIX_SORTED) {
+            Arrays.sort(entries, 0, size);
+            return;
+        }
+        long differing = 0;
+        for (int i = 1; i < size; i++) {
+            differing |= entries[i] ^ entries[0];
+        }
+        long[] sorted = new long[size];
+        for (differing &= ~(long) MAX_COUNT; differing != 0; ) {
+            int shift = Long.numberOfTrailingZeros(differing);
+            sortByDigit(shift, sorted);
+            long[] unsorted = entries;
+            entries = sorted;
+            sorted = unsorted;
+            differing &= ~((long) DIGIT << shift);
+        }
+    }
+
+    /** A stable sort by counting, into another array. */
+    private void sortByDigit(int shift, long[] sorted) {
+        int[] next = new int[DIGIT + 2];
+        for (int i = 0; i < size; i++) {
+            next[((int) (entries[i] >>> shift) & DIGIT) + 1]++;
+        }
+        for (int digit = 1; digit < next.length; digit++) {
+            next[digit] += next[digit - 1];
+        }
+        for (int i = 0; i < size; i++) {
+            sorted[next[(int) (entries[i] >>> shift) & DIGIT]++] = entries[i];
+        }
     }
 
     private long cell(int i) {

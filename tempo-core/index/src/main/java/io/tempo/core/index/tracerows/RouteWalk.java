@@ -62,6 +62,9 @@ public final class RouteWalk {
     private SpanRows chunk;
     private int first;
     private SpanType[] types = {};
+    private int[] typeNumbers = {};
+    private int[] parents = {};
+    private long[] totals = {};
 
     /** The span by which its request entered the service. */
     private int[] entries = {};
@@ -109,9 +112,7 @@ public final class RouteWalk {
             if (entries[entry] == entry) {
                 addRequest();
                 long second =
-                        TraceRows.countedSecond(
-                                start + chunk.second(first + entry),
-                                chunk.totalNanos(first + entry));
+                        TraceRows.countedSecond(start + chunk.second(first + entry), totals[entry]);
                 for (int i = 0; i < touchedCount; i++) {
                     int series = touched[i];
                     visitor.visit(series, second, calls[series] - 1, nanos[series] / 1000);
@@ -131,19 +132,19 @@ public final class RouteWalk {
      * most of that time. It is the longest span of that operation.
      */
     public int slowestSpan(int series) {
-        Map<String, Long> totals = new HashMap<>();
+        Map<String, Long> byOperation = new HashMap<>();
         List<Integer> spans = new ArrayList<>();
         for (int span = entry; span != NONE; span = next[span]) {
             if (seriesOf[span] == series || callsOf[span] == series) {
                 spans.add(span);
-                totals.merge(
+                byOperation.merge(
                         types[span].operation(),
                         chunk.selfNanos(first + span),
                         LongMath::saturatedAdd);
             }
         }
         Comparator<Integer> byTime =
-                Comparator.comparing((Integer span) -> totals.get(types[span].operation()))
+                Comparator.comparing((Integer span) -> byOperation.get(types[span].operation()))
                         .thenComparingLong(span -> chunk.selfNanos(first + span));
         return first + spans.stream().max(byTime).orElse(entry);
     }
@@ -153,6 +154,9 @@ public final class RouteWalk {
         first = from;
         if (types.length < count) {
             types = new SpanType[2 * count];
+            typeNumbers = new int[2 * count];
+            parents = new int[2 * count];
+            totals = new long[2 * count];
             entries = new int[2 * count];
             owners = new int[2 * count];
             callees = new int[2 * count];
@@ -162,13 +166,17 @@ public final class RouteWalk {
             path = new int[2 * count];
         }
         for (int span = 0; span < count; span++) {
-            types[span] = traces.spanType(chunk.type(first + span));
+            int parent = chunk.parent(first + span);
+            parents[span] = parent < 0 ? NONE : parent - first;
+            typeNumbers[span] = chunk.type(first + span);
+            types[span] = traces.spanType(typeNumbers[span]);
+            totals[span] = chunk.totalNanos(first + span);
             entries[span] = NONE;
             callees[span] = NONE;
             next[span] = NONE;
         }
         for (int span = 0; span < count; span++) {
-            int parent = parentOf(span);
+            int parent = parents[span];
             if (parent != NONE
                     && isEntry(span, parent)
                     && types[span].kind() != SpanKind.CONSUMER) {
@@ -177,7 +185,7 @@ public final class RouteWalk {
         }
         for (int span = 0; span < count; span++) {
             int depth = 0;
-            for (int at = span; at != NONE && entries[at] == NONE; at = parentOf(at)) {
+            for (int at = span; at != NONE && entries[at] == NONE; at = parents[at]) {
                 entries[at] = VISITING;
                 path[depth++] = at;
             }
@@ -189,7 +197,7 @@ public final class RouteWalk {
 
     /** Its parent has been assigned, unless parents form a cycle. */
     private void assign(int span) {
-        int parent = parentOf(span);
+        int parent = parents[span];
         boolean isEntry = parent == NONE || entries[parent] == VISITING || isEntry(span, parent);
         int above = isEntry ? NONE : owners[parent];
         SpanType type = types[span];
@@ -206,11 +214,6 @@ public final class RouteWalk {
         }
     }
 
-    private int parentOf(int span) {
-        int parent = chunk.parent(first + span);
-        return parent < 0 ? NONE : parent - first;
-    }
-
     private boolean isEntry(int span, int parent) {
         SpanType type = types[span];
         // Frameworks often wrap the server span of a library in one of their own.
@@ -221,26 +224,21 @@ public final class RouteWalk {
     /** An orphan without a kind may be any span, but one of these lies within a request. */
     private boolean isRoute(int span) {
         SpanType type = types[span];
-        return type.isEntry() || parentOf(span) != NONE || type.kind() == SpanKind.UNSPECIFIED;
+        return type.isEntry() || parents[span] != NONE || type.kind() == SpanKind.UNSPECIFIED;
     }
 
     private void addRequest() {
         SpanType type = types[entry];
         boolean isConsumer = type.kind() == SpanKind.CONSUMER;
         if (isRoute(entry) && !type.isPoll()) {
-            add(
-                    isConsumer ? Kind.MESSAGES : Kind.REQUESTS,
-                    entry,
-                    NONE,
-                    1,
-                    chunk.totalNanos(first + entry));
+            add(isConsumer ? Kind.MESSAGES : Kind.REQUESTS, entry, NONE, 1, totals[entry]);
         }
-        int producer = parentOf(entry);
+        int producer = parents[entry];
         if (isConsumer && producer != NONE && types[producer].kind() == SpanKind.PRODUCER) {
             long waited =
                     chunk.offsetNanos(first + entry)
                             - chunk.offsetNanos(first + producer)
-                            - chunk.totalNanos(first + producer);
+                            - totals[producer];
             add(Kind.QUEUE, entry, producer, 1, Math.max(0, waited));
         }
         for (int span = entry; span != NONE; span = next[span]) {
@@ -253,7 +251,7 @@ public final class RouteWalk {
                                     call,
                                     types[call].peer().isEmpty() ? callees[call] : NONE,
                                     1,
-                                    chunk.totalNanos(first + span))
+                                    totals[span])
                             : NONE;
             if (types[span].isPoll()) {
                 seriesOf[span] = NONE;
@@ -282,10 +280,8 @@ public final class RouteWalk {
      */
     private int add(Kind kind, int span, int other, int moreCalls, long moreNanos) {
         long combination =
-                TraceOrder.mix(
-                                (long) chunk.type(first + entry) << Integer.SIZE
-                                        | chunk.type(first + span))
-                        + ((other == NONE ? -1L : chunk.type(first + other)) << Byte.SIZE
+                TraceOrder.mix((long) typeNumbers[entry] << Integer.SIZE | typeNumbers[span])
+                        + ((other == NONE ? -1L : typeNumbers[other]) << Byte.SIZE
                                 | kind.ordinal() << 1
                                 | (isRoute(entry) ? 1 : 0));
         int known = combinations.size();
@@ -369,11 +365,7 @@ public final class RouteWalk {
                             groupIds.computeIfAbsent(group, ErrorKey::id),
                             types[span].deployment(),
                             error.adjustedCount());
-            visitor.visit(
-                    numberOf(key),
-                    error.second(),
-                    1,
-                    chunk.totalNanos(first + entries[span]) / 1000);
+            visitor.visit(numberOf(key), error.second(), 1, totals[entries[span]] / 1000);
         }
     }
 }
