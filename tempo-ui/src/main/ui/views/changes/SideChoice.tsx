@@ -82,7 +82,9 @@ function Times({ view, range, incidents }: { view: View; range: Range; incidents
           onChange={(event) => choose(incidents[Number(event.currentTarget.value)])}
         >
           {incidents.map((one, i) => (
-            <option value={i}>{visible(`${INCIDENT_KINDS[one.kind]} in ${one.service}, ${periodOf(one)}`)}</option>
+            <option value={i}>
+              {visible(`${INCIDENT_KINDS[one.kind]} in ${one.service || 'all services'}, ${periodOf(one)}`)}
+            </option>
           ))}
           <option value={-1}>{latest}</option>
         </select>

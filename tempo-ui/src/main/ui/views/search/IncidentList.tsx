@@ -55,7 +55,7 @@ export function IncidentList({
             <Lines incident={incident} />
           </button>
         ) : (
-          <a class={look} href={changesLink(incident, view)}>
+          <a class={look} aria-current={isOpen} href={changesLink(incident, view)}>
             <Lines incident={incident} />
           </a>
         );
@@ -121,14 +121,15 @@ function Details({ incident, view }: { incident: Incident; view: View }) {
   const start = Math.min(Math.floor(incident.startUnixMs / 1000), incident.kind === 'failing' ? pageStart : Infinity);
   // A range includes its last second.
   const range = { start, end: Math.max(start + 1, Math.ceil(incident.endUnixMs / 1000) - 1) };
+  const { cause, example } = incident;
   const during = { start: String(range.start), end: String(range.end) };
   return (
     <section class="open-incident" aria-label="The details of the incident">
-      {incident.cause ? (
+      {cause ? (
         <ErrorDetails
-          key={incident.cause.group + range.start}
-          id={incident.cause.group}
-          example={incident.example ?? undefined}
+          key={cause.group + range.start}
+          id={cause.group}
+          example={example ?? undefined}
           query=""
           range={range}
           view={during}
@@ -138,6 +139,12 @@ function Details({ incident, view }: { incident: Incident; view: View }) {
       )}
       <p class="hint">
         {incident.consequences.map((text) => `${visible(text)} · `)}
+        {!cause && example && (
+          <>
+            <a href={linkTo({ p: 'trace', id: example.traceID, span: example.spanID })}>An example</a>
+            {' · '}
+          </>
+        )}
         <a href={changesLink(incident, view)}>What changed</a>
         {' · '}
         <a href={addressOf({ incident: incident.id })}>Link to this incident</a>

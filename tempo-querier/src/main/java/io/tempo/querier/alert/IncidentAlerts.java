@@ -111,7 +111,7 @@ public final class IncidentAlerts implements AutoCloseable {
                     Duration rest = interval.minus(lastRound);
                     return rest.compareTo(pause) > 0 ? rest : pause;
                 });
-        // Each round wakes the sender. Its own interval renews the alerts during a slow round.
+        // Each look wakes the sender. Its own interval renews the alerts while looks are slow.
         sending.start(interval.plus(pause));
     }
 
@@ -147,7 +147,11 @@ public final class IncidentAlerts implements AutoCloseable {
         Instant from = isFirst ? now.minus(TenantAlerts.LONGEST_RANGE) : own.rangeStart(now);
         try {
             Look look = search.look(tenant, from, now);
-            own.update(look, now);
+            own.update(look, clock.instant());
+            // A sighting must not wait for the looks at other tenants.
+            if (!own.isEmpty()) {
+                sending.wake();
+            }
             return look.missing().stream().findFirst().map(what -> "could not read " + what);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

@@ -1,6 +1,7 @@
 package io.tempo.querier.alert;
 
 import com.google.common.collect.Comparators;
+import com.google.common.collect.Range;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.alert.Look.Sighting;
@@ -30,6 +31,13 @@ final class TenantAlerts {
 
     /** Alertmanager reports an expiry as an end, so alerts are renewed while looks fail. */
     static final Duration RENEWED_UNSEEN = Duration.ofHours(1);
+
+    /**
+     * An alert is not sent while its sighting is between these ages. Another sender may have seen
+     * its end meanwhile, and it would fire again. It does not expire in this time.
+     */
+    static final Range<Duration> STALE =
+            Range.closed(Duration.ofSeconds(45), Duration.ofSeconds(150));
 
     /** An end waits so long for Alertmanager to come back. */
     static final Duration END_KEPT = Duration.ofHours(6);
@@ -128,7 +136,7 @@ final class TenantAlerts {
         ends.values().removeIf(end -> now.isAfter(end.endsAt().plus(END_KEPT)));
         List<Alert> due = new ArrayList<>(ends.values());
         for (Firing one : firing.values()) {
-            if (!one.lost()) {
+            if (!one.lost() && !STALE.contains(Duration.between(one.seen(), now))) {
                 due.add(
                         new Alert(
                                 one.labels(),

@@ -68,6 +68,8 @@ final class DiagnosisApi {
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
         Set<Incidents.Detail> details = details(parameters);
+        // Incidents have steps of their own, but a client should still learn of an invalid one.
+        stepSeconds(parameters, selection);
         return answer(
                 parameters,
                 caller,

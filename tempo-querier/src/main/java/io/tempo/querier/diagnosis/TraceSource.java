@@ -119,8 +119,8 @@ public final class TraceSource {
         queries.holdJoins(joinBytes);
     }
 
-    /** As {@link #hold}, for joins. */
-    void holdJoin(long bytes) {
+    /** Counts memory that the request has for a moment, within the limit for joins and series. */
+    public void holdJoin(long bytes) {
         queries.holdJoins(joinBytes + bytes);
     }
 

@@ -152,11 +152,14 @@ final class BadPeriods {
 
     private void addDelays(SeriesKey ofAll, List<SeriesKey> routes) {
         Map<SeriesKey, TimeSeries> members = new LinkedHashMap<>();
+        long bytes = 0;
         for (SeriesKey key : routes) {
             TimeSeries one = series.sum(List.of(key));
             addDelaysOf(key, Map.of(key, one));
             if (routes.size() <= MAX_POOLED) {
                 members.put(key, one);
+                bytes += one.memoryBytes();
+                series.hold(bytes);
             }
         }
         if (members.size() > 1) {
@@ -168,12 +171,9 @@ final class BadPeriods {
     /** Of the periods that several limits show, that of the highest has the clearest edges. */
     private void addDelaysOf(SeriesKey subject, Map<SeriesKey, TimeSeries> members) {
         List<Period> kept = new ArrayList<>();
-        for (int factor : DelaySignal.FACTORS.reversed()) {
+        for (Signal signal : DelaySignal.of(members, series.grid())) {
             for (PeriodSearch.Run run :
-                    PeriodSearch.in(
-                            new DelaySignal(members, factor),
-                            series.grid(),
-                            Double.POSITIVE_INFINITY)) {
+                    PeriodSearch.in(signal, series.grid(), Double.POSITIVE_INFINITY)) {
                 Period period = delayOf(subject, members, run);
                 double known =
                         kept.stream()

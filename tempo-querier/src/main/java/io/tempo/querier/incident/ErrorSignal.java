@@ -18,6 +18,11 @@ record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
     }
 
     @Override
+    public double stored(int from, int to) {
+        return all(from, to).stored();
+    }
+
+    @Override
     public Limits limitsAt(int step) {
         return this;
     }

@@ -153,7 +153,7 @@ final class Explanation {
                                 .sum(cause.buckets().keySet())
                                 .stored(cause.from() + 1, cause.to() - 1)
                         == 0;
-        title = wording.silence(cause, finding.isOngoing(), isTotal);
+        title = wording.silence(cause, fault.silentConsumer(), finding.isOngoing(), isTotal);
         requests = cause.inside().some().requests();
         isEstimate = requests != cause.inside().some().stored();
         String service = cause.subject().service();
@@ -349,25 +349,27 @@ final class Explanation {
                 .toList();
     }
 
-    /** The worst period of each other suspect, unless it only repeats the cause. */
+    /** A slower route, and the worst period of each other suspect unless it repeats the cause. */
     private List<String> consequences() {
         Set<CallGraph.Node> told = new HashSet<>(List.of(fault.graph().suspectOf(cause.subject())));
-        return Arrays.stream(Period.Kind.values())
-                .flatMap(one -> fault.worstOfEachSubject(one).stream())
-                .filter(
-                        period ->
-                                finding.kind() != Period.Kind.BLACKOUT
-                                        && (period.isHarmful()
-                                                || period.kind() == Period.Kind.SILENCE))
-                .filter(
-                        period ->
-                                period.kind() != cause.kind()
-                                        || !period.subject()
-                                                .service()
-                                                .equals(cause.subject().service()))
-                .filter(period -> told.add(fault.graph().suspectOf(period.subject())))
+        Stream<String> others =
+                Arrays.stream(Period.Kind.values())
+                        .flatMap(one -> fault.worstOfEachSubject(one).stream())
+                        .filter(
+                                period ->
+                                        finding.kind() != Period.Kind.BLACKOUT
+                                                && (period.isHarmful()
+                                                        || period.kind() == Period.Kind.SILENCE))
+                        .filter(
+                                period ->
+                                        period.kind() != cause.kind()
+                                                || !period.subject()
+                                                        .service()
+                                                        .equals(cause.subject().service()))
+                        .filter(period -> told.add(fault.graph().suspectOf(period.subject())))
+                        .map(period -> wording.consequence(fault.inOneRoute(period)));
+        return Stream.concat(fault.slowerThan(measured).map(wording::slowerRoute).stream(), others)
                 .limit(MAX_CONSEQUENCES)
-                .map(period -> wording.consequence(fault.inOneRoute(period)))
                 .toList();
     }
 }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -25,6 +26,12 @@ final class Fault {
 
     private static final Comparator<Period> CAUSES_FIRST =
             Comparator.comparing(Period::kind).thenComparingDouble(period -> -period.harm());
+
+    /**
+     * Periods with this share of the greatest harm may take the lead at any time. An id and the
+     * labels of an alert come from the first of them by name, and so stay the same.
+     */
+    private static final double LEADING_SHARE = 0.3;
 
     private final CallGraph graph;
 
@@ -197,24 +204,66 @@ final class Fault {
 
     /**
      * The worst period of a kind that points to the suspect. Errors of the suspect's own come
-     * first.
+     * first. Of the leading callers of a dependency, it is that of the first by name.
      */
     Period cause(Period.Kind kind) {
+        List<Period> leading = leading(kind);
+        return suspect(kind).isService()
+                ? leading.getFirst()
+                : Collections.min(leading, Comparator.comparing(one -> one.subject().service()));
+    }
+
+    /** The error that tells this fault from others of its suspect. */
+    String errorOf(Period.Kind kind) {
+        String service = cause(kind).subject().service();
+        return leading(kind).stream()
+                .map(Period::subject)
+                .filter(subject -> subject.service().equals(service))
+                .map(SeriesKey::error)
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
+    }
+
+    /** The periods of a kind that could be called its cause, the worst first. */
+    private List<Period> leading(Period.Kind kind) {
+        Optional<Period> repeating = moreCalls(kind);
+        if (repeating.isPresent()) {
+            return List.of(repeating.get());
+        }
         CallGraph.Node suspect = suspect(kind);
         Predicate<Period> isOwn = one -> CallGraph.service(one.subject().service()).equals(suspect);
         Predicate<Period> pointsTo = one -> graph.suspectOf(one.subject()).equals(suspect);
         List<Period> all = worstOfEachSubject(kind);
-        return moreCalls(kind)
-                .or(
-                        () ->
-                                Stream.of(
-                                                kind.isError()
-                                                        ? isOwn.and(pointsTo)
-                                                        : pointsTo.or(isOwn),
-                                                pointsTo)
-                                        .flatMap(test -> all.stream().filter(test))
-                                        .findFirst())
-                .orElse(all.getFirst());
+        List<Period> causes =
+                Stream.of(kind.isError() ? isOwn.and(pointsTo) : pointsTo.or(isOwn), pointsTo)
+                        .map(test -> all.stream().filter(test).toList())
+                        .filter(some -> !some.isEmpty())
+                        .findFirst()
+                        .orElse(all);
+        double least = Math.min(causes.getFirst().harm(), LEADING_SHARE * causes.getFirst().harm());
+        return causes.stream().filter(one -> one.harm() >= least).toList();
+    }
+
+    /** The operation of a silent consumer; "" unless it is the only one of its service. */
+    String silentConsumer() {
+        SeriesKey cause = cause(worst().kind()).subject();
+        boolean isOnly =
+                worst().kind() == Period.Kind.SILENCE
+                        && main().map(Period::subject)
+                                .filter(subject -> subject.service().equals(cause.service()))
+                                .allMatch(subject -> subject.route().equals(cause.route()));
+        return isOnly ? cause.route() : "";
+    }
+
+    /** A route in which the delay of a period is at least twice as long, if there is one. */
+    Optional<Period> slowerThan(Period delay) {
+        ToDoubleFunction<Period> millis = one -> one.inside().some().meanMillis();
+        return periods.stream()
+                .filter(one -> one.kind() == Period.Kind.DELAY && one.hasSubjectOf(delay))
+                .filter(one -> one.isHarmful() && !one.subject().route().isEmpty())
+                .filter(one -> !one.coincidesWith(delay))
+                .filter(one -> millis.applyAsDouble(one) >= 2 * millis.applyAsDouble(delay))
+                .min(CAUSES_FIRST);
     }
 
     /**

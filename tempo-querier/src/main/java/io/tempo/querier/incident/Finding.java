@@ -47,7 +47,9 @@ record Finding(Fault fault, SeriesSet series, long start, long end, boolean isOn
                 kind(),
                 fault.suspect(kind()).name()
                         + " "
-                        + (kind().isError() ? cause.subject().error() : cause.subject().kind()));
+                        + (kind().isError()
+                                ? fault.errorOf(kind())
+                                : cause.subject().kind() + fault.silentConsumer()));
     }
 
     boolean isSilence() {

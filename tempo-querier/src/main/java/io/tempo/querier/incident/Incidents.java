@@ -143,15 +143,8 @@ public final class Incidents {
     private void findInAllTraces() throws InterruptedException {
         long now = source.now().getEpochSecond();
         for (int after : STEPS_AFTER) {
-            long horizon =
-                    Math.max(
-                            rangeEnd,
-                            Math.min(rangeEnd + (long) after * stepSeconds, now - RECENT_SECONDS));
-            Grid grid =
-                    Grid.covering(
-                            selection.startSeconds() - (long) STEPS_BEFORE * stepSeconds,
-                            horizon,
-                            stepSeconds);
+            long horizon = horizonAfter((long) after * stepSeconds);
+            Grid grid = gridUpTo(horizon);
             SeriesSet series = allSeries(grid);
             List<Period> periods = BadPeriods.in(series);
             int arrived = grid.stepOf(Math.min(horizon + 1, now - ARRIVAL_SECONDS));
@@ -167,6 +160,18 @@ public final class Incidents {
         }
     }
 
+    /** The last second that is read in order to look so many seconds beyond the range. */
+    private long horizonAfter(long seconds) {
+        return Math.max(
+                rangeEnd,
+                Math.min(rangeEnd + seconds, source.now().getEpochSecond() - RECENT_SECONDS));
+    }
+
+    private Grid gridUpTo(long horizon) {
+        long start = selection.startSeconds() - (long) STEPS_BEFORE * stepSeconds;
+        return Grid.covering(start, horizon, stepSeconds);
+    }
+
     private SeriesSet allSeries(Grid grid) throws InterruptedException {
         long last =
                 Math.min(
@@ -176,12 +181,13 @@ public final class Incidents {
                 grid,
                 source.routes(
                         Selection.of("", grid.firstSecond(), Math.max(grid.firstSecond(), last)),
-                        grid.stepSeconds()));
+                        grid.stepSeconds()),
+                source::holdJoin);
     }
 
     /** Adds what hits so few requests that it stands out only among those of the filter. */
     private void findInFilteredTraces() throws InterruptedException {
-        Grid all = findings.isEmpty() ? null : findings.getFirst().series().grid();
+
         long start = selection.startSeconds();
         long back = (long) STEPS_BEFORE * stepSeconds;
         while (back > Math.min(selection.seconds(), (long) Grid.USUAL * stepSeconds)
@@ -192,19 +198,14 @@ public final class Incidents {
                 back == (long) STEPS_BEFORE * stepSeconds
                         ? (long) STEPS_AFTER.getFirst() * stepSeconds
                         : 0;
-        long end =
-                Math.max(
-                        rangeEnd,
-                        Math.min(rangeEnd + after, source.now().getEpochSecond() - RECENT_SECONDS));
+        long end = horizonAfter(after);
         Grid grid = Grid.covering(start - back, end, stepSeconds);
         Selection time =
                 selection.during(Math.max(0, after > 0 ? grid.firstSecond() : start - back), end);
         filtered = Population.of(source, time, time.seconds());
         // The steps have the same numbers as those of all traces, so that periods can be compared.
-        Grid shared =
-                Grid.covering(
-                        all == null ? grid.firstSecond() : all.firstSecond(), end, stepSeconds);
-        SeriesSet series = new SeriesSet(shared, filtered.routes(stepSeconds));
+        Grid shared = gridUpTo(end);
+        SeriesSet series = new SeriesSet(shared, filtered.routes(stepSeconds), source::holdJoin);
         warnings.addAll(filtered.warnings());
         findings.removeIf(one -> one.isSilence() && !hadRequests(series, one.fault().worst()));
         List<Finding> known = List.copyOf(findings);

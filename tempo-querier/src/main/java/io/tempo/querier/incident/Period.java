@@ -78,10 +78,12 @@ record Period(
                 && (!other.isOver || to - other.to <= 2 * tolerance + other.slack);
     }
 
-    /** Whether both are about the same errors or the same time, in whichever routes. */
+    /** Whether both are about the same errors or time in whichever routes, or one silent sender. */
     boolean hasSubjectOf(Period other) {
         return (kind == other.kind || (kind.isError() && other.kind.isError()))
-                && subject.ofAllRoutes().equals(other.subject.ofAllRoutes());
+                && (kind == Kind.SILENCE
+                        ? subject.equals(other.subject)
+                        : subject.ofAllRoutes().equals(other.subject.ofAllRoutes()));
     }
 
     /** Of a silence, the requests that were missing before a step, if they were spread evenly. */

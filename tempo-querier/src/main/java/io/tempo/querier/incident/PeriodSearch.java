@@ -53,7 +53,11 @@ final class PeriodSearch {
     private final Grid grid;
     private final int steps;
     private final double longMillis;
-    private UsualLevel ofMinute;
+
+    // The limits and the usual level of the latest step, each once it was needed.
+    private int latestEnd;
+    private Signal.Limits latestLimits;
+    private UsualLevel latestLevel;
 
     /**
      * A period.
@@ -86,8 +90,12 @@ final class PeriodSearch {
         List<Run> found = new ArrayList<>();
         int free = 0;
         for (int step = 0; step < steps; step++) {
-            if (signal.mayBeBad(step) && isBad(usualAt(step), step, step + 1)) {
-                Run run = growFrom(step, usualAt(step));
+            if (!signal.mayBeBad(step) || limitsAt(step).bad(step, step + 1).stored() == 0) {
+                continue;
+            }
+            UsualLevel usual = usualAt(step);
+            if (isBad(usual, step, step + 1)) {
+                Run run = growFrom(step, usual);
                 boolean isLong =
                         !isKnown(run.usual)
                                 && run.usual.limits().bad(run.from, run.to).millis() >= longMillis;
@@ -103,14 +111,27 @@ final class PeriodSearch {
         return found;
     }
 
-    private UsualLevel usualAt(int step) {
+    /** The step at which the hour ends that a step is compared with. */
+    private int usualEnd(int step) {
         int minute = step - step % PAUSE_STEPS;
-        if (ofMinute == null || ofMinute.end() != minute) {
-            ofMinute = UsualLevel.before(minute, signal);
+        return signal.stored(minute - Grid.USUAL, minute) >= STEADY_REQUESTS ? minute : step;
+    }
+
+    private Signal.Limits limitsAt(int step) {
+        if (latestLimits == null || latestEnd != usualEnd(step)) {
+            latestEnd = usualEnd(step);
+            latestLimits = signal.limitsAt(latestEnd);
+            latestLevel = null;
         }
-        return step == minute || ofMinute.all().stored() >= STEADY_REQUESTS
-                ? ofMinute
-                : UsualLevel.before(step, signal);
+        return latestLimits;
+    }
+
+    private UsualLevel usualAt(int step) {
+        Signal.Limits limits = limitsAt(step);
+        if (latestLevel == null) {
+            latestLevel = UsualLevel.before(latestEnd, limits);
+        }
+        return latestLevel;
     }
 
     static boolean isKnown(UsualLevel usual) {
@@ -144,6 +165,10 @@ final class PeriodSearch {
         // The steps since the last one without too many bad requests.
         int latest = start;
         for (int end = to + 1; end <= steps && end - to <= PATIENCE_STEPS && !isOver; end++) {
+            // After the pause, steps without requests change nothing.
+            if (end - to > PAUSE_STEPS && end < steps && signal.stored(end - 2, end) == 0) {
+                continue;
+            }
             latest =
                     limits.all(end - 2, end - 1).stored() > 0 && !isBad(usual, end - 2, end - 1)
                             ? end - 1

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -31,6 +32,8 @@ final class SeriesSet {
     private final Map<SeriesKey, List<SeriesKey>> ofAllRoutes;
     private final Map<String, List<SeriesKey>> byService;
     private final Map<List<String>, TimeSeries> traffic = new HashMap<>();
+    private final LongConsumer memory;
+    private long trafficBytes;
 
     /** One stored series. */
     private record Term(RouteSeries series, int number) {
@@ -39,7 +42,13 @@ final class SeriesSet {
         }
     }
 
-    SeriesSet(Grid grid, SeriesList list) {
+    /**
+     * The series of a list.
+     *
+     * @param memory counts the bytes of the sums that are in use, and fails if they are too many
+     */
+    SeriesSet(Grid grid, SeriesList list, LongConsumer memory) {
+        this.memory = memory;
         this.grid = grid;
         Map<SeriesKey, List<Term>> found = new HashMap<>();
         for (RouteSeries one : list.terms()) {
@@ -129,7 +138,7 @@ final class SeriesSet {
         return traffic.computeIfAbsent(
                 List.of(service, route),
                 _ ->
-                        sum(
+                        keptSum(
                                 keysOf(
                                         service,
                                         key ->
@@ -142,11 +151,25 @@ final class SeriesSet {
     TimeSeries allRequests() {
         return traffic.computeIfAbsent(
                 List.of(),
-                _ -> sum(keys().stream().filter(key -> key.kind().isTraffic()).toList()));
+                _ -> keptSum(keys().stream().filter(key -> key.kind().isTraffic()).toList()));
+    }
+
+    private TimeSeries keptSum(Collection<SeriesKey> keys) {
+        TimeSeries sum = sum(keys);
+        trafficBytes += sum.memoryBytes();
+        hold(0);
+        return sum;
+    }
+
+    /** Counts the memory of the sums that a search holds at this moment. */
+    void hold(long bytes) {
+        memory.accept(trafficBytes + bytes);
     }
 
     /** Drops the series of single routes that {@link #requestsTo} has kept. */
     void forgetRoutes() {
-        traffic.keySet().removeIf(key -> !key.isEmpty() && !key.getLast().isEmpty());
+        if (traffic.keySet().removeIf(key -> !key.isEmpty() && !key.getLast().isEmpty())) {
+            trafficBytes = traffic.values().stream().mapToLong(TimeSeries::memoryBytes).sum();
+        }
     }
 }

@@ -14,6 +14,9 @@ interface Signal {
     /** Whether a step can have a bad request, whatever is usual. */
     boolean mayBeBad(int step);
 
+    /** The stored requests from one step to before another, whether they are judged or not. */
+    double stored(int from, int to);
+
     /** What counts as bad in a period that begins at a step. */
     Limits limitsAt(int step);
 

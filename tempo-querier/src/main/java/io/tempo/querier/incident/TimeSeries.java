@@ -10,7 +10,9 @@ final class TimeSeries {
     private static final int STORED = 1;
     private static final int CALLS = 2;
     private static final int MILLIS = 3;
-    private static final int FIELDS = 4;
+
+    /** The numbers that make up {@link Sums}. */
+    static final int FIELDS = 4;
 
     /** For each step, how many steps before it have cells. */
     private final char[] rows;
@@ -100,13 +102,42 @@ final class TimeSeries {
         return sums[position(to, bucket) + STORED] - sums[position(from, bucket) + STORED];
     }
 
+    /** Adds the fields of the requests before a step, in a bucket and the higher ones. */
+    void addBefore(int step, int bucket, double[] fields) {
+        int at = position(step, bucket);
+        for (int field = 0; field < FIELDS; field++) {
+            fields[field] += sums[at + field];
+        }
+    }
+
+    static Sums sumsOf(double[] fields) {
+        return new Sums(fields[REQUESTS], fields[STORED], fields[CALLS], fields[MILLIS]);
+    }
+
+    /** Raises the number of each step to the highest bucket that has a request in that step. */
+    void raiseToHighestBuckets(byte[] highest) {
+        for (int step = 0; step < highest.length; step++) {
+            while (rows[step + 1] > rows[step] && stored(step, step + 1, highest[step] + 1) > 0) {
+                highest[step]++;
+            }
+        }
+    }
+
     /** The sums of the bucket that has the median; the steps must have requests. */
     Sums median(int from, int to) {
-        double half = between(from, to).requests() / 2;
-        int bucket = 0;
-        while (between(from, to, bucket + 1).requests() > half) {
-            bucket++;
+        int start = position(from, 0) + REQUESTS;
+        int end = position(to, 0) + REQUESTS;
+        double half = (sums[end] - sums[start]) / 2;
+        long higher = buckets;
+        for (int at = FIELDS; sums[end + at] - sums[start + at] > half; at += FIELDS) {
+            higher &= higher - 1;
         }
+        int bucket = Long.numberOfTrailingZeros(higher);
         return between(from, to, bucket).minus(between(from, to, bucket + 1));
+    }
+
+    /** Heap bytes, about. */
+    long memoryBytes() {
+        return (long) Character.BYTES * rows.length + (long) Double.BYTES * sums.length;
     }
 }

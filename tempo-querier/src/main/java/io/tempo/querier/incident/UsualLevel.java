@@ -18,8 +18,7 @@ record UsualLevel(Signal.Limits limits, int end, Sums all, Sums bad) {
     /** It must also have so many more, since rare errors come in clusters by chance. */
     private static final double OUTLIER_REQUESTS = 4;
 
-    static UsualLevel before(int end, Signal signal) {
-        Signal.Limits limits = signal.limitsAt(end);
+    static UsualLevel before(int end, Signal.Limits limits) {
         Sums all = limits.all(end - Grid.USUAL, end);
         Sums bad = limits.bad(end - Grid.USUAL, end);
         if (bad.stored() < OUTLIER_REQUESTS) {

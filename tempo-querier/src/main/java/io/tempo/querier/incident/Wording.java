@@ -135,12 +135,13 @@ record Wording(CallGraph graph, UnaryOperator<String> services, Grid grid) {
     /**
      * A collector that is late looks like a service that is down, so this says only what was sent.
      */
-    String silence(Period silence, boolean isOngoing, boolean isTotal) {
+    String silence(Period silence, String consumer, boolean isOngoing, boolean isTotal) {
         if (silence.subject().kind() != SeriesKey.Kind.REQUESTS) {
             return ownerOf(silence)
                     + (isOngoing ? " has taken " : " took ")
                     + (isTotal ? "no" : "hardly any")
-                    + " messages";
+                    + " messages"
+                    + (consumer.isEmpty() ? "" : " in " + cut(consumer, MAX_NAME));
         }
         boolean isAll = silence.kind() == Period.Kind.BLACKOUT;
         String subject = isAll ? "Every service" : ownerOf(silence);
@@ -248,6 +249,11 @@ record Wording(CallGraph graph, UnaryOperator<String> services, Grid grid) {
                     case SILENCE, BLACKOUT -> ownerOf(period) + " gets less work";
                 };
         return what + ": " + figure(period).text();
+    }
+
+    /** A route that suffers more from a delay than the figure of its incident says. */
+    String slowerRoute(Period delay) {
+        return cut(delay.subject().route(), MAX_NAME) + " is slower still: " + figure(delay).text();
     }
 
     private static String cut(String text, int most) {

@@ -65,6 +65,13 @@ class TenantAlertsTest {
     }
 
     @Test
+    void anOldSightingIsSentOnlyBeforeItsAlertWouldExpire() {
+        look(10, ongoing("errors", "cart", 8));
+        assertThat(alerts.due(at(11))).isEmpty();
+        assertThat(alerts.due(at(13))).extracting(Alert::endsAt).containsExactly(at(18));
+    }
+
+    @Test
     void missingDataBeginsNoSilence() {
         List<String> missing = List.of("a block");
         alerts.update(new Look(at(5), List.of(ongoing("fewer_calls", "cart", 8)), missing), at(10));

@@ -25,6 +25,7 @@ import net.jqwik.api.ShrinkingMode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -159,9 +160,71 @@ class IncidentProperties {
                                     .isEqualTo(
                                             "postgresql shop refuses connections: 50 requests"
                                                 + " failed in GET /orders and GET /cart; 0% → 100%"
-                                                + " of GET /orders in orders");
+                                                + " of GET /cart in cart");
                             assertThat(one.ongoing()).isTrue();
                         });
+    }
+
+    @Example
+    void anOutageKeepsItsIdWhenAnotherCallerTakesTheLead() throws Exception {
+        Set<List<String>> names = new HashSet<>();
+        for (String busier : List.of("cart", "orders")) {
+            SpanSource source = new SpanSource();
+            for (int minute = 0; minute < 20; minute++) {
+                String error = minute >= 15 ? "connection refused" : "";
+                for (String service : List.of("cart", "orders")) {
+                    Call query = client(service, 2).with("db.system", "postgresql").failing(error);
+                    source.add(
+                            1200 + 60 * minute,
+                            service.equals(busier) ? 12 : 10,
+                            server(service, 5, query).failing(error.isEmpty() ? "" : "500"));
+                }
+            }
+            inTwentyMinutes(source).forEach(one -> names.add(List.of(one.id(), one.service())));
+        }
+        assertThat(names).hasSize(1);
+    }
+
+    @Example
+    void theSilentConsumersOfOneServiceAreToldApart() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            source.add(1200 + 60 * minute, 30, server("web", 5))
+                    .add(1200 + 60 * minute, minute < 10 ? 30 : 0, consumer("mails process"))
+                    .add(1200 + 60 * minute, minute < 15 ? 30 : 0, consumer("bills process"));
+        }
+        List<Incident> found = inTwentyMinutes(source);
+
+        assertThat(found)
+                .extracting(Incident::title)
+                .containsExactly(
+                        "worker has taken no messages in mails process",
+                        "worker has taken no messages in bills process");
+        assertThat(found)
+                .extracting(one -> IncidentId.parse(one.id()).orElseThrow().cause())
+                .doesNotHaveDuplicates();
+    }
+
+    private static Call consumer(String name) {
+        return server("worker", 5)
+                .named(name)
+                .with(span -> span.setKind(SpanKind.SPAN_KIND_CONSUMER));
+    }
+
+    @Example
+    void aRouteThatIsMuchSlowerThanTheFigureIsNamed() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            int first = minute >= 8 ? 1000 : 20;
+            int second = minute >= 13 && minute < 15 ? 4000 : 20;
+            source.add(1200 + 60 * minute, 30, server("web", first).named("GET /a"))
+                    .add(1200 + 60 * minute, 30, server("web", second).named("GET /b"));
+        }
+        assertThat(inTwentyMinutes(source))
+                .flatExtracting(Incident::consequences)
+                .singleElement()
+                .asString()
+                .startsWith("GET /b is slower still: 20 ms → 4");
     }
 
     @Example
@@ -181,7 +244,7 @@ class IncidentProperties {
                 .singleElement()
                 .extracting(Incident::text)
                 .asString()
-                .startsWith("mail has taken no messages: web sent 150 messages");
+                .matches("mail has taken no messages in .*: web sent 150 messages.*");
     }
 
     @Example
