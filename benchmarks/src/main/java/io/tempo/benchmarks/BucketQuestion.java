@@ -20,26 +20,26 @@ record BucketQuestion(String name, String path, String query, String results, bo
 
     private static final String ROOTS = "{ nestedSetParent < 0 }";
 
-    static List<BucketQuestion> all(DaysOfTraces.Needle needle) {
+    static List<BucketQuestion> all(DaysOfTraces.ValueHash valueHash) {
         return List.of(
                 new BucketQuestion(
                         "a trace by id",
-                        "/api/v2/traces/" + needle.traceId() + "?",
+                        "/api/v2/traces/" + valueHash.traceId() + "?",
                         "",
                         "/trace/resourceSpans",
                         true),
                 search(
                         "a key of every span",
-                        "{ span.request.id = \"" + needle.requestId() + "\" }",
+                        "{ span.request.id = \"" + valueHash.requestId() + "\" }",
                         true),
                 search(
                         "a key of one span in 100",
-                        "{ span.order.id = \"" + needle.orderId() + "\" }",
+                        "{ span.order.id = \"" + valueHash.orderId() + "\" }",
                         true),
                 search(
                         "the same unscoped, and a cluster",
                         "{ .order.id = \"%s\" && .k8s.cluster.name = \"%s\" }"
-                                .formatted(needle.orderId(), DaysOfTraces.ORDER_CLUSTER),
+                                .formatted(valueHash.orderId(), DaysOfTraces.ORDER_CLUSTER),
                         true),
                 search("a key that no span has", "{ span.no.such.key = \"x\" }", false),
                 search(

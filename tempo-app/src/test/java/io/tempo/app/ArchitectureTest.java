@@ -131,12 +131,12 @@ class ArchitectureTest {
     /** The API and gRPC are above the frontend; the frontend and queriers share only jobs and their questions. */
     @Test
     void querierHasLayers() {
-        mayUse("querier.count", "querier");
-        mayUse("querier.job", "querier", "querier.count");
+        mayUse("querier.diagnosis.count", "querier");
+        mayUse("querier.job", "querier", "querier.diagnosis.count");
         mayUse("querier.frontend.index", "querier", "querier.job");
-        mayUse("querier.frontend", "querier", "querier.job", "querier.count", "querier.frontend.index");
-        mayUse("querier", "querier", "querier.job", "querier.count");
-        mayUse("querier.remote", "querier", "querier", "querier.frontend", "querier.job", "querier.count");
+        mayUse("querier.frontend", "querier", "querier.job", "querier.diagnosis.count", "querier.frontend.index");
+        mayUse("querier", "querier", "querier.job", "querier.diagnosis.count");
+        mayUse("querier.remote", "querier", "querier", "querier.frontend", "querier.job", "querier.diagnosis.count");
         slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
     }
 

@@ -3,8 +3,8 @@ package io.tempo.querier;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
-import io.tempo.core.index.excerpt.Excerpt;
-import io.tempo.core.index.excerpt.ExcerptPart;
+import io.tempo.core.index.copies.TraceCopiesPart;
+import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
@@ -91,21 +91,21 @@ final class BlockIndexReader {
     }
 
     /** The excerpts of the block's row groups. */
-    List<Excerpt> excerpts(ReadGate gate) {
-        return read(gate, 0, index -> Optional.of(ExcerptPart.list(index))).orElse(List.of());
+    List<TraceCopyFile> copyFiles(ReadGate gate) {
+        return read(gate, 0, index -> Optional.of(TraceCopiesPart.list(index))).orElse(List.of());
     }
 
     /** The traces of some excerpts, by ascending row group; none if one cannot be read. */
-    List<ParquetFile> fetch(List<Excerpt> excerpts, ReadGate gate) {
-        long bytes = excerpts.stream().mapToLong(Excerpt::bytes).sum();
-        return read(gate, bytes, index -> Optional.of(fetch(excerpts, index))).orElse(List.of());
+    List<ParquetFile> fetch(List<TraceCopyFile> copyFiles, ReadGate gate) {
+        long bytes = copyFiles.stream().mapToLong(TraceCopyFile::bytes).sum();
+        return read(gate, bytes, index -> Optional.of(fetch(copyFiles, index))).orElse(List.of());
     }
 
-    private static List<ParquetFile> fetch(List<Excerpt> excerpts, IndexFile index)
+    private static List<ParquetFile> fetch(List<TraceCopyFile> copyFiles, IndexFile index)
             throws IOException {
         Map<Integer, ParquetFile> copies = new ConcurrentSkipListMap<>();
         Concurrently.forEach(
-                excerpts, CONCURRENT_READS, one -> copies.put(one.rowGroup(), one.fetch(index)));
+                copyFiles, CONCURRENT_READS, one -> copies.put(one.rowGroup(), one.fetch(index)));
         return List.copyOf(copies.values());
     }
 

@@ -31,14 +31,14 @@ record BlockLookups(BlockStore store) {
     /**
      * What the blocks have.
      *
-     * @param places in the order of the blocks
+     * @param sources in the order of the blocks
      * @param unknown blocks that could not be asked
      */
-    record Found(List<TracePlace> places, List<BlockMeta> unknown) {
+    record Found(List<TracePlace> sources, List<BlockMeta> unknown) {
 
         boolean mayHaveAny(BlockMeta block) {
             return unknown.contains(block)
-                    || places.stream().anyMatch(place -> place.block().equals(block.blockId()));
+                    || sources.stream().anyMatch(source -> source.block().equals(block.blockId()));
         }
     }
 

@@ -1,8 +1,8 @@
 package io.tempo.querier;
 
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.census.Census;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.tracerows.RouteCounter;
 import io.tempo.core.index.tracerows.RouteSeries;
@@ -17,7 +17,7 @@ import io.tempo.core.index.tracerows.TraceRows;
 import io.tempo.core.memory.Purpose;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.LivePiece;
-import io.tempo.querier.count.CountedPlace;
+import io.tempo.querier.diagnosis.count.CountedRowGroup;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
  * The rows of a row group of a block: from its index, or else made from the block. They stay in the
  * cache of the block's columns, as do the traces that filters find.
  */
-final class BlockRows implements CountedPlace {
+final class BlockRows implements CountedRowGroup {
     /** A page of rows takes about so many times its stored bytes in memory. */
     private static final int EXPANSION = 3;
 
@@ -63,7 +63,7 @@ final class BlockRows implements CountedPlace {
             throws E {
         Object key = List.of(rowGroup, what);
         ColumnCache.Kind kind =
-                type == Census.class || type == RouteSeries.class
+                type == CountTable.class || type == RouteSeries.class
                         ? ColumnCache.Kind.CENSUS
                         : ColumnCache.Kind.TRACE_ROWS;
         return SharedWork.inTurn(
@@ -176,29 +176,29 @@ final class BlockRows implements CountedPlace {
 
     /** The job has the whole block, so the sums of its index count with its first row group. */
     @Override
-    public void addSums(Census census) {
-        Census stored = null;
+    public void addSums(CountTable countTable) {
+        CountTable stored = null;
         if (indexed().isPresent()) {
             stored = new BlockRows(block, 0, index, context).storedSums();
         }
         if (stored == null) {
-            census.add(
+            countTable.add(
                     cached(
                             RowSums.class,
-                            Census.class,
+                            CountTable.class,
                             () -> RowSums.of(made()),
-                            Census::memoryBytes));
+                            CountTable::memoryBytes));
         } else if (rowGroup == 0) {
-            census.add(stored);
+            countTable.add(stored);
         }
     }
 
-    private Census storedSums() {
+    private CountTable storedSums() {
         return cached(
-                Census.class,
-                Census.class,
+                CountTable.class,
+                CountTable.class,
                 () -> read(0, (file, _) -> RowsPart.sums(file)),
-                Census::memoryBytes);
+                CountTable::memoryBytes);
     }
 
     @Override

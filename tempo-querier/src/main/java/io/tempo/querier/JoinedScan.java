@@ -33,7 +33,7 @@ final class JoinedScan implements TraceBatches.Visitor {
     private final List<TraceBatches.Share> shares;
     private final SearchStats stats;
     private final ReadErrors unreadable;
-    private final List<MatchingTraces> partFilters;
+    private final List<MatchingTraces> fragmentFilters;
 
     JoinedScan(
             Task.OfTables<?> task,
@@ -48,7 +48,7 @@ final class JoinedScan implements TraceBatches.Visitor {
         this.shares = shares;
         this.stats = stats;
         this.unreadable = unreadable;
-        this.partFilters = PartTests.filtersOf(task);
+        this.fragmentFilters = FragmentTests.filtersOf(task);
     }
 
     @Override
@@ -97,8 +97,8 @@ final class JoinedScan implements TraceBatches.Visitor {
 
     private void judge(JoinedTable all, SearchStats stats) {
         JoinedTable traces = all;
-        for (MatchingTraces filter : partFilters) {
-            traces = traces.whereAnyPart(filter.columns(traces), filter::find);
+        for (MatchingTraces filter : fragmentFilters) {
+            traces = traces.whereAnyFragment(filter.columns(traces), filter::find);
         }
         if (traces.traceCount() > 0 && (!traces.isRemote() || visitor.readAhead(traces))) {
             visitor.visit(traces, stats);
@@ -109,7 +109,7 @@ final class JoinedScan implements TraceBatches.Visitor {
 
     @Override
     public void tooLarge(TraceId trace) throws IOException {
-        for (MatchingTraces filter : partFilters) {
+        for (MatchingTraces filter : fragmentFilters) {
             if (!mayPass(TraceIds.of(List.of(trace)), filter)) {
                 return;
             }
@@ -124,9 +124,10 @@ final class JoinedScan implements TraceBatches.Visitor {
     private boolean mayPass(TraceIds trace, MatchingTraces filter) throws IOException {
         for (TraceBatches.Share share : shares) {
             if (share.traces().contains(trace.last())) {
-                Optional<List<TraceTable>> parts = share.place().parts(trace, nextBatch());
-                if (parts.isEmpty()
-                        || parts.get().stream().anyMatch(part -> !filter.find(part).isEmpty())) {
+                Optional<List<TraceTable>> fragments = share.source().fragments(trace, nextBatch());
+                if (fragments.isEmpty()
+                        || fragments.get().stream()
+                                .anyMatch(fragment -> !filter.find(fragment).isEmpty())) {
                     return true;
                 }
             }

@@ -10,7 +10,7 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.core.split.Place;
+import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -131,7 +131,7 @@ public final class PartitionReader {
             }
             case Task.OfTables<?> tables -> visit(job, tables, views.parts(), views, control);
             case RowsTask rows -> RowsRun.of(job, rows, control, scheduler, run -> views.parts().forEach(run::visit));
-            case Task.OfParts<?> parts -> new PartsRun(control, new ReadErrors()).ofRecent(parts, views.parts());
+            case Task.OfParts<?> parts -> new FragmentsRun(control, new ReadErrors()).ofRecent(parts, views.parts());
             case Task.OfTraces<?> traces ->
                     TraceRun.of(
                             traces, control, scheduler, run -> views.parts().forEach(run::visit));
@@ -174,7 +174,7 @@ public final class PartitionReader {
         Bounds window = new Bounds(task.startNanos(), task.endNanos());
         boolean joins =
                 job.subset().joinsRecent()
-                        && parts.stream().anyMatch(p -> Place.areNear(Place.of(p).times(), window));
+                        && parts.stream().anyMatch(p -> FragmentSource.areNear(FragmentSource.of(p).times(), window));
         return TableRun.of(
                 task,
                 job.subset(),

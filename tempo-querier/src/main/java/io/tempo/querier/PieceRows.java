@@ -1,7 +1,7 @@
 package io.tempo.querier;
 
-import io.tempo.core.census.Census;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.RowGroupRows;
 import io.tempo.core.index.tracerows.RowSums;
@@ -13,7 +13,7 @@ import io.tempo.core.memory.Purpose;
 import io.tempo.core.recent.LivePiece;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.traceql.TraceQl;
-import io.tempo.querier.count.CountedPlace;
+import io.tempo.querier.diagnosis.count.CountedRowGroup;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** The rows of a piece of the spans in memory. They are made once, and kept with it. */
-final class PieceRows implements CountedPlace {
+final class PieceRows implements CountedRowGroup {
     /** What the table of live spans and the making of rows take for a span, beside the spans. */
     private static final long SPAN_BYTES = 150;
 
@@ -75,14 +75,14 @@ final class PieceRows implements CountedPlace {
     }
 
     @Override
-    public void addSums(Census census) {
+    public void addSums(CountTable countTable) {
         TableRows all = rows();
-        Census sums = piece.kept(Census.class, Census.class);
+        CountTable sums = piece.kept(CountTable.class, CountTable.class);
         if (sums == null) {
             sums = RowSums.of(all);
-            piece.keep(Census.class, sums, sums.memoryBytes());
+            piece.keep(CountTable.class, sums, sums.memoryBytes());
         }
-        census.add(sums);
+        countTable.add(sums);
     }
 
     @Override

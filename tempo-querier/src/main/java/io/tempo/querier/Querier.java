@@ -4,15 +4,15 @@ import com.google.common.collect.Lists;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexStore;
-import io.tempo.core.split.PartSource;
-import io.tempo.core.split.Place;
+import io.tempo.core.split.FragmentReader;
+import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.PlaceShare;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
@@ -77,11 +77,11 @@ public final class Querier implements JobRunner {
             case RowsTask task -> RowsRun.of(job, task, running, scheduler, run -> visit(run, job.scope()));
             case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
                 ReadErrors unreadable = new ReadErrors();
-                PartsRun run = new PartsRun(running, unreadable);
-                List<Place> places =
+                FragmentsRun run = new FragmentsRun(running, unreadable);
+                List<FragmentSource> places =
                         all.shares().stream().map(one -> place(one, running, unreadable)).toList();
                 yield task.equals(Task.FindSplit.PARTS)
-                        ? run.findParts(places, Lists.transform(all.shares(), PlaceShare::traces))
+                        ? run.findFragments(places, Lists.transform(all.shares(), SourceFragments::traces))
                         : run.findSplit(task, places);
             }
             case Task.OfTraces<?> task when job.scope() instanceof Scope.Places places ->
@@ -94,16 +94,16 @@ public final class Querier implements JobRunner {
     private List<TraceBatches.Share> shares(
             Job job, Scope.Shares all, JobControl control, ReadErrors unreadable) {
         // A search of one block reads the few traces of a list, which an excerpt seldom has.
-        boolean usesExcerpts =
+        boolean usesCopyFiles =
                 ((Task.OfTables<?>) job.task()).usesIndex()
                         && !(job.task() instanceof SearchTask && all.isOneBlock());
-        Semaphore excerptBytes = new Semaphore(scheduler.maxExcerptBytes());
+        Semaphore copyFileBytes = new Semaphore(scheduler.maxCopyFileBytes());
         List<TraceBatches.Share> shares = new ArrayList<>();
-        for (PlaceShare share : all.shares()) {
-            PartSource source =
-                    switch (share.place()) {
-                        case Scope.StoredBlock block when usesExcerpts ->
-                                new ExcerptedPlace(store, block.meta(), index(block), excerptBytes);
+        for (SourceFragments share : all.shares()) {
+            FragmentReader source =
+                    switch (share.source()) {
+                        case Scope.StoredBlock block when usesCopyFiles ->
+                                new CopiedFragmentSource(store, block.meta(), index(block), copyFileBytes);
                         default -> place(share, control, unreadable);
                     };
             shares.add(new TraceBatches.Share(source, share.traces()));
@@ -115,12 +115,12 @@ public final class Querier implements JobRunner {
         return BlockIndexReader.ofStored(indexes, block.meta());
     }
 
-    private Place place(PlaceShare share, JobControl control, ReadErrors unreadable) {
-        return switch (share.place()) {
-            case Scope.Live live -> Place.of(live.part());
-            case Scope.LocalBlock local -> Place.of(local.part());
-            case Scope.StoredBlock stored -> Place.of(store, stored.meta());
-            case Scope.Partitions _ -> new RemotePlace(share, partitions, control, unreadable);
+    private FragmentSource place(SourceFragments share, JobControl control, ReadErrors unreadable) {
+        return switch (share.source()) {
+            case Scope.Live live -> FragmentSource.of(live.part());
+            case Scope.LocalBlock local -> FragmentSource.of(local.part());
+            case Scope.StoredBlock stored -> FragmentSource.of(store, stored.meta());
+            case Scope.Partitions _ -> new RemoteFragmentSource(share, partitions, control, unreadable);
             case Scope.Places _, Scope.Shares _ ->
                     throw new IllegalArgumentException("expected one place, got several");
         };

@@ -97,13 +97,13 @@ final class RowFinder {
                 new ScanPlanner(
                                 search,
                                 job,
-                                new PartTests(search, TraceSubset.ALL),
+                                new FragmentTests(search, TraceSubset.ALL),
                                 context.stats())
                         .plan(index, rowGroup, table, search.begin(job, () -> TraceIds.NONE));
         context.did(plan.step());
         return switch (plan) {
             case ScanPlanner.Few few -> Optional.of(few.traces());
-            case ScanPlanner.Excerpted some -> Optional.of(some.traces());
+            case ScanPlanner.Copied some -> Optional.of(some.traces());
             case ScanPlanner.Flat _, ScanPlanner.Scan _ ->
                     LiteralSearch.of(search.partFilters()).flatMap(text -> text.candidates(table));
         };

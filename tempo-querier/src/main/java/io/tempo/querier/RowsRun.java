@@ -7,11 +7,11 @@ import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.traceql.engine.SearchStats;
-import io.tempo.querier.count.CountedPlace;
-import io.tempo.querier.count.Extent;
-import io.tempo.querier.count.ListUnjudged;
-import io.tempo.querier.count.RowsAnswer;
-import io.tempo.querier.count.RowsQuestion;
+import io.tempo.querier.diagnosis.count.CountedRowGroup;
+import io.tempo.querier.diagnosis.count.FindSpansWithoutRows;
+import io.tempo.querier.diagnosis.count.RowsQuery;
+import io.tempo.querier.diagnosis.count.RowsResult;
+import io.tempo.querier.diagnosis.count.TraceRange;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
@@ -31,16 +31,16 @@ final class RowsRun {
     private static final long SECOND = 1_000_000_000;
 
     private final long began = System.nanoTime();
-    private final RowsQuestion question;
+    private final RowsQuery question;
     private final Context context;
-    private final RowsAnswer.Builder answer = new RowsAnswer.Builder();
+    private final RowsResult.Builder answer = new RowsResult.Builder();
     private final ReadErrors unreadable = new ReadErrors();
     private int visited;
 
     /**
      * What the sources of one job share.
      *
-     * @param salt as {@link CountedPlace#salt}
+     * @param salt as {@link CountedRowGroup#salt}
      * @param steps as {@link JobWork#steps}
      */
     record Context(
@@ -54,7 +54,7 @@ final class RowsRun {
         }
     }
 
-    private RowsRun(RowsQuestion question, Context context) {
+    private RowsRun(RowsQuery question, Context context) {
         this.question = question;
         this.context = context;
     }
@@ -66,7 +66,7 @@ final class RowsRun {
             JobResources resources,
             ScanScheduler scheduler,
             Consumer<RowsRun> visits) {
-        long salt = CountedPlace.saltOf(job.tenant());
+        long salt = CountedRowGroup.saltOf(job.tenant());
         Context context =
                 new Context(resources, scheduler, salt, new SearchStats(), new HashMap<>());
         RowsRun run = new RowsRun(task.question(), context);
@@ -79,7 +79,7 @@ final class RowsRun {
     }
 
     void visit(RecentPart part) {
-        Extent extent = question.extent();
+        TraceRange extent = question.extent();
         if (part.endNanos() / SECOND < extent.startSecond() - extent.reachSeconds()
                 || part.startNanos() / SECOND > extent.endSecond() + extent.reachSeconds()) {
             return;
@@ -98,7 +98,7 @@ final class RowsRun {
     }
 
     void visit(BlockStore store, BlockIndexReader index, int fromRowGroup, int toRowGroup) {
-        if (question instanceof ListUnjudged) {
+        if (question instanceof FindSpansWithoutRows) {
             return;
         }
         try {
@@ -111,7 +111,7 @@ final class RowsRun {
         }
     }
 
-    private void answer(CountedPlace source) {
+    private void answer(CountedRowGroup source) {
         try {
             context.job.begin(Purpose.SCAN, 0);
             question.answer(source, answer);

@@ -3,7 +3,7 @@ package io.tempo.querier;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.index.excerpt.Excerpt;
+import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.rows.Filters;
@@ -58,7 +58,7 @@ final class ScanPlanner {
 
     private final Task.OfTables<?> task;
     private final JobResources job;
-    private final PartTests partTests;
+    private final FragmentTests partTests;
     private final SearchStats stats;
     private final Optional<FlatQuery> flatQuery;
     private final List<Pipeline> filters;
@@ -73,21 +73,22 @@ final class ScanPlanner {
 
     record Few(BitSet traces, String step) implements Plan {}
 
-    record Excerpted(Excerpt excerpt, BitSet traces, String step) implements Plan {}
+    record Copied(TraceCopyFile copyFile, BitSet traces, String step) implements Plan {}
 
     record Scan(String step) implements Plan {}
 
     /** The flat table's view of one of the {@link #filters}. */
     private record Probe(int filter, FlatScan scan) {}
 
-    ScanPlanner(Task.OfTables<?> task, JobResources job, PartTests partTests, SearchStats stats) {
+    ScanPlanner(
+            Task.OfTables<?> task, JobResources job, FragmentTests partTests, SearchStats stats) {
 
         this.task = task;
         this.job = job;
         this.partTests = partTests;
         this.stats = stats;
         this.flatQuery = task.flatQuery();
-        this.filters = task.canFail() ? List.of() : PartTests.pipelinesOf(task);
+        this.filters = task.canFail() ? List.of() : FragmentTests.pipelinesOf(task);
         this.flatFilters = filters.stream().map(FlatQuery::ofConditions).toList();
     }
 
@@ -185,11 +186,11 @@ final class ScanPlanner {
         if (task instanceof SearchTask search && !search.ids().isEmpty()) {
             traces.and(rowsOf(search.ids(), table));
         }
-        for (Excerpt excerpt : traces.isEmpty() ? List.<Excerpt>of() : index.excerpts(job)) {
-            if (excerpt.rowGroup() == rowGroup
-                    && traces.stream().allMatch(row -> excerpt.positionOf(row) >= 0)) {
-                return Optional.of(
-                        new Excerpted(excerpt, traces, step + ", read from the excerpt"));
+        for (TraceCopyFile copyFile :
+                traces.isEmpty() ? List.<TraceCopyFile>of() : index.copyFiles(job)) {
+            if (copyFile.rowGroup() == rowGroup
+                    && traces.stream().allMatch(row -> copyFile.positionOf(row) >= 0)) {
+                return Optional.of(new Copied(copyFile, traces, step + ", read from the excerpt"));
             }
         }
         return areFew(traces, table) ? Optional.of(new Few(traces, step)) : Optional.empty();
@@ -204,7 +205,7 @@ final class ScanPlanner {
             Pipeline filter = filters.get(i);
             FieldExpression condition = SpanRelations.conditions(filter).getFirst();
             if (ErrorConditions.isAboutExceptions(condition)
-                    && index.excerpts(job).stream().anyMatch(one -> one.rowGroup() == rowGroup)
+                    && index.copyFiles(job).stream().anyMatch(one -> one.rowGroup() == rowGroup)
                     && visitor.mayGainFrom(table)) {
                 job.begin(Purpose.SCAN, 0);
                 BitSet traces =

@@ -63,7 +63,7 @@ public final class ScanScheduler {
     }
 
     /** The bytes of excerpts that one job may hold at a time. */
-    int maxExcerptBytes() {
+    int maxCopyFileBytes() {
         return Math.clamp(pool.capacity() / 6, 0, Integer.MAX_VALUE);
     }
 

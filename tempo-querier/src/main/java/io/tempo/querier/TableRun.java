@@ -4,7 +4,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.index.excerpt.Excerpt;
+import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Stripes;
@@ -15,7 +15,7 @@ import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
-import io.tempo.core.split.Place;
+import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.traceql.engine.LiteralSearch;
@@ -53,7 +53,7 @@ final class TableRun {
     private final long began = System.nanoTime();
     private final Task.OfTables<?> task;
     private final TraceSubset subset;
-    private final PartTests partTests;
+    private final FragmentTests partTests;
     private final Optional<LiteralSearch> literal;
     private final ScanPlanner planner;
     private final TableVisitor<?> visitor;
@@ -74,7 +74,7 @@ final class TableRun {
             Task.OfTables<?> task, TraceSubset subset, JobResources job, ScanScheduler scheduler) {
         this.task = task;
         this.subset = subset;
-        this.partTests = new PartTests(task, subset);
+        this.partTests = new FragmentTests(task, subset);
         this.literal = LiteralSearch.of(task.partFilters());
         this.planner = new ScanPlanner(task, job, partTests, stats);
         this.skipped = subset.without();
@@ -130,7 +130,7 @@ final class TableRun {
     private TraceIds arrivedSince(LivePart evicted, TraceIds had) {
         try {
             job.begin(Purpose.SCAN, LIVE_SPAN_BYTES * evicted.spanCount());
-            return Place.of(evicted).ids(0).filter(id -> !had.contains(id));
+            return FragmentSource.of(evicted).ids(0).filter(id -> !had.contains(id));
         } catch (IOException | UncheckedIOException e) {
             unreadable.add(e);
             return TraceIds.NONE;
@@ -209,9 +209,9 @@ final class TableRun {
                     int[] rows = traces.stream().toArray();
                     return Optional.of(gate -> block.table(rowGroup, gate).select(rows));
                 }
-                case ScanPlanner.Excerpted(Excerpt excerpt, BitSet traces, _) -> {
+                case ScanPlanner.Copied(TraceCopyFile copyFile, BitSet traces, _) -> {
                     int[] rows = traces.stream().toArray();
-                    return Optional.of(gate -> table(block, index, excerpt, rows, gate));
+                    return Optional.of(gate -> table(block, index, copyFile, rows, gate));
                 }
                 case ScanPlanner.Scan _ -> {
                     return Optional.of(gate -> table(block, rowGroup, Stripes.ALL, gate));
@@ -235,19 +235,19 @@ final class TableRun {
 
     /** Some rows of a row group from its excerpt, or from the block if that cannot be read. */
     private static TraceTable table(
-            BlockReader block, BlockIndexReader index, Excerpt excerpt, int[] rows, ReadGate gate) {
-        List<ParquetFile> copy = index.fetch(List.of(excerpt), gate);
+            BlockReader block, BlockIndexReader index, TraceCopyFile copyFile, int[] rows, ReadGate gate) {
+        List<ParquetFile> copy = index.fetch(List.of(copyFile), gate);
         return copy.isEmpty()
-                ? block.table(excerpt.rowGroup(), gate).select(rows)
+                ? block.table(copyFile.rowGroup(), gate).select(rows)
                 : block.table(copy.getFirst(), gate)
-                        .select(Arrays.stream(rows).map(excerpt::positionOf).toArray());
+                        .select(Arrays.stream(rows).map(copyFile::positionOf).toArray());
     }
 
     /** Looks at some of a live-store's parts, and at the traces that are split among all. */
     void visitWhole(List<RecentPart> wanted, List<RecentPart> all) {
-        List<Place> places = all.stream().map(Place::of).toList();
+        List<FragmentSource> places = all.stream().map(FragmentSource::of).toList();
         List<TraceIds> byPart =
-                new PartsRun(job, unreadable).split(places, all.size(), Long.MAX_VALUE);
+                new FragmentsRun(job, unreadable).split(places, all.size(), Long.MAX_VALUE);
         TraceIds split = TraceIds.union(byPart).filter(id -> !subset.without().contains(id));
         skipped = subset.without().union(split);
         wanted.forEach(this::visit);
@@ -262,7 +262,7 @@ final class TableRun {
     /** Looks at the parts of some traces as a block has them. */
     void visit(TraceBatches.Share share) {
         try {
-            Deque<TraceTable> unread = new ArrayDeque<>(share.place().parts(share.traces(), job).orElseThrow());
+            Deque<TraceTable> unread = new ArrayDeque<>(share.source().fragments(share.traces(), job).orElseThrow());
             job.keepFetched();
             while (!unread.isEmpty()) {
                 TraceTable table = unread.remove();

@@ -100,7 +100,7 @@ final class TraceRun {
                 };
         BlockLookups.Found found = new BlockLookups(store).find(blocks, ids, job);
         if (task instanceof Task.FindTraces) {
-            places.addAll(found.places());
+            places.addAll(found.sources());
             return found.unknown();
         }
         return blocks.stream().filter(found::mayHaveAny).toList();

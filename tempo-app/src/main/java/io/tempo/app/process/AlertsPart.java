@@ -4,8 +4,8 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.schema.HostName;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
-import io.tempo.querier.alert.IncidentAlerts;
-import io.tempo.querier.alert.IncidentLinks;
+import io.tempo.querier.diagnosis.alert.IncidentAlerts;
+import io.tempo.querier.diagnosis.alert.IncidentLinks;
 import io.tempo.querier.frontend.QueryFrontend;
 
 import java.io.IOException;

@@ -7,7 +7,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.MatchingTraces;
-import io.tempo.core.split.Place;
+import io.tempo.core.split.FragmentSource;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpanRelations;
@@ -106,7 +106,7 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
 
     /** Whether a block must be searched. The time range may lie between two parts of a trace. */
     public boolean isNear(BlockMeta block) {
-        return Place.areNear(Place.timesOf(block), times());
+        return FragmentSource.areNear(FragmentSource.timesOf(block), times());
     }
 
     private Bounds times() {

@@ -8,7 +8,7 @@ import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
-import io.tempo.core.index.excerpt.ExcerptPart;
+import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.Neighbours;
@@ -32,10 +32,10 @@ public final class BlockIndexer {
     private static final Logger LOG = LoggerFactory.getLogger(BlockIndexer.class);
 
     /** Queries read the traces of a smaller block about as fast without excerpts. */
-    private static final long LEAST_EXCERPTED_BYTES = 8 << 20;
+    private static final long LEAST_COPIED_BYTES = 8 << 20;
 
     /** Heap for a part of a split trace while these are found. */
-    private static final int PART_BYTES = 128;
+    private static final int FRAGMENT_BYTES = 128;
 
     private final IndexStore store;
     private final long memoryBytes;
@@ -131,14 +131,14 @@ public final class BlockIndexer {
         Optional<IndexEntry> early = store.verifiedEarlyIndex(block);
         return early.isPresent()
                 ? early.get()
-                : store.writeBlockIndex(block, excerpts(block, scheduler), memoryBytes, cancelled);
+                : store.writeBlockIndex(block, copyFiles(block, scheduler), memoryBytes, cancelled);
     }
 
     /** Indexes the output of a merge before it replaces its inputs, which have indexes too. */
     void indexNewBlock(BlockMeta block, JobSource scheduler, Runnable pace) {
         store.indexNewBlock(
                 block,
-                () -> excerpts(block, scheduler),
+                () -> copyFiles(block, scheduler),
                 memoryBytes,
                 paced(Thread.currentThread()::isInterrupted, pace));
     }
@@ -151,8 +151,8 @@ public final class BlockIndexer {
     }
 
     /** The neighbours are asked for only now: the later ones were written during the merge. */
-    private Optional<ExcerptPart> excerpts(BlockMeta block, JobSource scheduler) {
-        if (block.size() < LEAST_EXCERPTED_BYTES) {
+    private Optional<TraceCopiesPart> copyFiles(BlockMeta block, JobSource scheduler) {
+        if (block.size() < LEAST_COPIED_BYTES) {
             return Optional.empty();
         }
         TraceIds split = TraceIds.NONE;
@@ -162,7 +162,7 @@ public final class BlockIndexer {
                             store.blocks(),
                             block,
                             scheduler.neighbours(block),
-                            memoryBytes / PART_BYTES);
+                            memoryBytes / FRAGMENT_BYTES);
         } catch (IOException e) {
             warnings.warn(
                     "neighbours",
@@ -171,7 +171,7 @@ public final class BlockIndexer {
                     block.blockId(),
                     e.getMessage());
         }
-        return Optional.of(new ExcerptPart(split));
+        return Optional.of(new TraceCopiesPart(split));
     }
 
     /**

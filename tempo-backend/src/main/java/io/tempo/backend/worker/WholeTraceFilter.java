@@ -12,8 +12,8 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.JoinedTable;
-import io.tempo.core.split.Place;
 import io.tempo.core.split.SplitFinder;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.split.TraceChains;
@@ -72,7 +72,7 @@ final class WholeTraceFilter implements DropFilter {
         BooleanSupplier interrupted = Thread.currentThread()::isInterrupted;
         try {
             List<TraceBatches.Share> shares =
-                    findParts(places(store, inputs), places(store, others), interrupted);
+                    findFragments(sources(store, inputs), sources(store, others), interrupted);
             Judge judge = new Judge(traces, filter, shares, maxTraceBytes, new TraceIds.Builder());
             new TraceBatches(shares, maxTraceBytes, interrupted).forEach(judge);
             TraceIds split =
@@ -83,22 +83,24 @@ final class WholeTraceFilter implements DropFilter {
         }
     }
 
-    private static List<Place> places(BlockStore store, List<BlockMeta> blocks) {
-        return blocks.stream().map(block -> Place.of(store, block)).toList();
+    private static List<FragmentSource> sources(BlockStore store, List<BlockMeta> blocks) {
+        return blocks.stream().map(block -> FragmentSource.of(store, block)).toList();
     }
 
     /** Compares all ids with the inputs' neighbours, and follows the split traces from there. */
-    private static List<TraceBatches.Share> findParts(
-            List<Place> inputs, List<Place> others, BooleanSupplier interrupted)
+    private static List<TraceBatches.Share> findFragments(
+            List<FragmentSource> inputs, List<FragmentSource> others, BooleanSupplier interrupted)
             throws IOException {
-        Bounds times = inputs.stream().map(Place::times).reduce(Bounds::union).orElseThrow();
-        List<Place> near = new ArrayList<>();
-        List<Place> far = new ArrayList<>();
-        others.forEach(other -> (Place.areNear(times, other.times()) ? near : far).add(other));
-        TraceChains<Place> chains = new TraceChains<>(far, Place::times);
-        for (List<Place> some :
+        Bounds times =
+                inputs.stream().map(FragmentSource::times).reduce(Bounds::union).orElseThrow();
+        List<FragmentSource> near = new ArrayList<>();
+        List<FragmentSource> far = new ArrayList<>();
+        others.forEach(
+                other -> (FragmentSource.areNear(times, other.times()) ? near : far).add(other));
+        TraceChains<FragmentSource> chains = new TraceChains<>(far, FragmentSource::times);
+        for (List<FragmentSource> some :
                 near.isEmpty() ? List.of(near) : Lists.partition(near, NEIGHBOURS_AT_A_TIME)) {
-            List<Place> compared = Stream.concat(inputs.stream(), some.stream()).toList();
+            List<FragmentSource> compared = Stream.concat(inputs.stream(), some.stream()).toList();
             SplitFinder.Found found =
                     SplitFinder.find(
                             compared, inputs.size(), Long.MAX_VALUE, ReadGate.OPEN, interrupted);
@@ -109,17 +111,17 @@ final class WholeTraceFilter implements DropFilter {
                         first);
             }
             for (int i = 0; i < compared.size(); i++) {
-                chains.add(compared.get(i), found.byPlace().get(i));
+                chains.add(compared.get(i), found.bySource().get(i));
             }
         }
         for (var lookups = chains.next(); !lookups.isEmpty(); lookups = chains.next()) {
             for (var lookup : lookups.entrySet()) {
-                Place place = lookup.getKey();
-                chains.add(place, place.among(lookup.getValue()));
+                FragmentSource source = lookup.getKey();
+                chains.add(source, source.among(lookup.getValue()));
             }
         }
-        return chains.parts().entrySet().stream()
-                .map(part -> new TraceBatches.Share(part.getKey(), part.getValue()))
+        return chains.fragments().entrySet().stream()
+                .map(fragment -> new TraceBatches.Share(fragment.getKey(), fragment.getValue()))
                 .toList();
     }
 
@@ -159,7 +161,8 @@ final class WholeTraceFilter implements DropFilter {
                         "the query needs all spans of trace %s, which take more than %d MiB; raise the backend-worker's heap (-Xmx), or redact this trace by its id, without a time range"
                                 .formatted(trace.toHex(), maxTraceBytes >> 20));
             }
-            Optional<Boolean> verdict = expired.judgeByParts(query -> matchesAnyPart(query, trace));
+            Optional<Boolean> verdict =
+                    expired.judgeByParts(query -> matchesAnyFragment(query, trace));
             if (verdict.isEmpty()) {
                 LOG.warn(
                         "keeping trace {} as long as its blocks: a retention rule needs all its"
@@ -171,12 +174,13 @@ final class WholeTraceFilter implements DropFilter {
             }
         }
 
-        private boolean matchesAnyPart(MatchingTraces query, TraceId trace) throws IOException {
+        private boolean matchesAnyFragment(MatchingTraces query, TraceId trace) throws IOException {
             TraceIds id = TraceIds.of(List.of(trace));
             for (TraceBatches.Share share : shares) {
                 if (share.traces().contains(trace)) {
-                    for (TraceTable part : share.place().parts(id, ReadGate.OPEN).orElseThrow()) {
-                        if (!query.in(part).isEmpty()) {
+                    for (TraceTable fragment :
+                            share.source().fragments(id, ReadGate.OPEN).orElseThrow()) {
+                        if (!query.in(fragment).isEmpty()) {
                             return true;
                         }
                     }

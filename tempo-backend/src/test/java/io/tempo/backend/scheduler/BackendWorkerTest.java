@@ -10,8 +10,8 @@ import io.tempo.backend.job.JobSource;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
-import io.tempo.core.index.excerpt.Excerpt;
-import io.tempo.core.index.excerpt.ExcerptPart;
+import io.tempo.core.index.copies.TraceCopiesPart;
+import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestSpans;
@@ -128,8 +128,8 @@ class BackendWorkerTest {
                         .findFirst()
                         .orElseThrow();
         IndexFile index = server.indexes.open(server.indexes.earlyIndex(merged).orElseThrow());
-        Excerpt excerpt = ExcerptPart.list(index).getFirst();
-        assertThat(IntStream.range(0, 60_000).filter(row -> excerpt.positionOf(row) >= 0))
+        TraceCopyFile copyFile = TraceCopiesPart.list(index).getFirst();
+        assertThat(IntStream.range(0, 60_000).filter(row -> copyFile.positionOf(row) >= 0))
                 .containsExactly(1, 5);
     }
 

@@ -189,12 +189,12 @@ final class ZipkinV1Span {
         if (tags.get("error").getBoolValue() || tags.get("error").getStringValue().equals("true")) {
             tags.remove("error");
         }
-        Long census = tags.integer("census.status_code");
+        Long countTable = tags.integer("census.status_code");
         Long http = tags.integer("http.status_code");
-        if (census != null) {
+        if (countTable != null) {
             tags.remove("census.status_code");
             status.setCode(
-                    census == 0
+                    countTable == 0
                             ? Status.StatusCode.STATUS_CODE_OK
                             : Status.StatusCode.STATUS_CODE_ERROR);
         } else if (tags.has("otel.status_code")) {

@@ -3,25 +3,25 @@ package io.tempo.querier.api;
 import com.linecorp.armeria.common.HttpStatus;
 
 import io.tempo.core.traceql.TraceQlException;
-import io.tempo.querier.diagnosis.ChangeReport;
-import io.tempo.querier.diagnosis.Changes;
-import io.tempo.querier.diagnosis.ErrorGroups;
-import io.tempo.querier.diagnosis.ErrorImpact;
-import io.tempo.querier.diagnosis.ErrorReport;
-import io.tempo.querier.diagnosis.RequestReport;
-import io.tempo.querier.diagnosis.Requests;
-import io.tempo.querier.diagnosis.SamplingReport;
 import io.tempo.querier.diagnosis.Selection;
-import io.tempo.querier.diagnosis.SettledReport;
-import io.tempo.querier.diagnosis.TraceSource;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.changes.Changes;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.incident.IncidentId;
+import io.tempo.querier.diagnosis.incident.IncidentReport;
+import io.tempo.querier.diagnosis.incident.Incidents;
+import io.tempo.querier.diagnosis.map.MapBuilder;
+import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.requests.RequestReport;
+import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.requests.SamplingReport;
+import io.tempo.querier.diagnosis.requests.SettledReport;
 import io.tempo.querier.frontend.Caller;
 import io.tempo.querier.frontend.QueryContext;
 import io.tempo.querier.frontend.QueryContext.Operation;
-import io.tempo.querier.incident.IncidentId;
-import io.tempo.querier.incident.IncidentReport;
-import io.tempo.querier.incident.Incidents;
-import io.tempo.querier.map.MapBuilder;
-import io.tempo.querier.map.ServiceMap;
 
 import java.time.Instant;
 import java.util.EnumSet;
@@ -53,7 +53,7 @@ final class DiagnosisApi {
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
         return answer(
-                parameters, caller, selection, source -> SamplingReport.of(source, selection));
+                parameters, caller, selection, session -> SamplingReport.of(session, selection));
     }
 
     RequestReport requests(Parameters parameters, Caller caller)
@@ -61,7 +61,7 @@ final class DiagnosisApi {
         Selection selection = selection(parameters, caller);
         long step = stepSeconds(parameters, selection);
         return answer(
-                parameters, caller, selection, source -> Requests.count(source, selection, step));
+                parameters, caller, selection, session -> Requests.count(session, selection, step));
     }
 
     IncidentReport incidents(Parameters parameters, Caller caller)
@@ -74,7 +74,7 @@ final class DiagnosisApi {
                 parameters,
                 caller,
                 selection,
-                source -> Incidents.find(source, selection, details));
+                session -> Incidents.find(session, selection, details));
     }
 
     /** A report with the one incident that has an id. */
@@ -98,7 +98,7 @@ final class DiagnosisApi {
                         parameters,
                         caller,
                         selection,
-                        source -> Incidents.withId(source, selection.query(), id, details));
+                        session -> Incidents.withId(session, selection.query(), id, details));
         if (report.incidents().isEmpty()) {
             throw new ApiException(
                     HttpStatus.NOT_FOUND,
@@ -129,7 +129,7 @@ final class DiagnosisApi {
                 parameters,
                 caller,
                 selection,
-                source -> ErrorGroups.report(source, selection, step));
+                session -> ErrorGroups.report(session, selection, step));
     }
 
     ErrorImpact impact(Parameters parameters, Caller caller)
@@ -141,7 +141,7 @@ final class DiagnosisApi {
                         parameters,
                         caller,
                         selection,
-                        source -> ErrorGroups.impact(source, selection, step, group))
+                        session -> ErrorGroups.impact(session, selection, step, group))
                 .orElseThrow(
                         () ->
                                 new ApiException(
@@ -162,8 +162,8 @@ final class DiagnosisApi {
                 parameters,
                 caller,
                 current,
-                source ->
-                        Changes.between(source, current, baseline)
+                session ->
+                        Changes.between(session, current, baseline)
                                 .report(withAttributes, withValues));
     }
 
@@ -175,10 +175,10 @@ final class DiagnosisApi {
                 parameters,
                 caller,
                 traces,
-                source -> {
-                    MapBuilder map = new MapBuilder(source, traces);
+                session -> {
+                    MapBuilder map = new MapBuilder(session, traces);
                     if (calls) {
-                        map.addCalls(source.now());
+                        map.addCalls(session.now());
                     }
                     if (links) {
                         map.addLinks();
@@ -200,7 +200,7 @@ final class DiagnosisApi {
     /** Makes an answer from some traces. */
     @FunctionalInterface
     private interface Page<T> {
-        T answer(TraceSource source) throws InterruptedException;
+        T answer(DiagnosisSession session) throws InterruptedException;
     }
 
     /** Makes an answer within the time limit of a search. */
@@ -214,8 +214,11 @@ final class DiagnosisApi {
                         context,
                         queries ->
                                 page.answer(
-                                        new TraceSource(
-                                                queries, now, TraceSource.Limits.DEFAULT, shared)));
+                                        new DiagnosisSession(
+                                                queries,
+                                                now,
+                                                DiagnosisSession.Limits.DEFAULT,
+                                                shared)));
     }
 
     /** Query and time range are read and limited as those of a search. */

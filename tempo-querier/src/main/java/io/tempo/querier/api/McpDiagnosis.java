@@ -3,9 +3,9 @@ package io.tempo.querier.api;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.querier.api.mcp.Tool;
+import io.tempo.querier.diagnosis.incident.IncidentReport;
+import io.tempo.querier.diagnosis.map.ServiceMap;
 import io.tempo.querier.frontend.Caller;
-import io.tempo.querier.incident.IncidentReport;
-import io.tempo.querier.map.ServiceMap;
 
 import java.time.Clock;
 import java.time.Instant;

@@ -165,7 +165,7 @@ public final class QueryApi implements AutoCloseable {
                         JsonTrees.of(report.of(call.parameters(), call.caller())), List.of());
     }
 
-    private static <M extends Message> ApiHandler.Endpoint whole(Question<M> question) {
+    private static <M extends Message> ApiHandler.Endpoint whole(ApiQuery<M> question) {
         return call ->
                 call.format()
                         .response(

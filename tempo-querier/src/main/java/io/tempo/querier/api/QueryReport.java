@@ -210,9 +210,9 @@ final class QueryReport implements Explanation {
                     case Scope.Places several when job.job().isScan() -> "stored blocks";
                     case Scope.Places _, Scope.Shares _ -> "parts of split traces";
                 };
-        String key = kind + ' ' + job.place();
+        String key = kind + ' ' + job.source();
         return places.size() < MAX_PLACES
-                ? places.computeIfAbsent(key, _ -> new Place(job.place(), kind))
+                ? places.computeIfAbsent(key, _ -> new Place(job.source(), kind))
                 : places.getOrDefault(key, others);
     }
 

@@ -146,7 +146,7 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
     }
 
     private <M extends Message> void stream(
-            Question<M> question,
+            ApiQuery<M> question,
             Parameters parameters,
             UnaryOperator<M> difference,
             StreamObserver<M> observer) {
@@ -161,7 +161,7 @@ final class StreamingApi extends StreamingQuerierGrpc.StreamingQuerierImplBase {
 
     private <M extends Message> void answer(
             ServiceRequestContext ctx,
-            Question<M> question,
+            ApiQuery<M> question,
             Parameters parameters,
             UnaryOperator<M> difference,
             ServerCallStreamObserver<M> client) {

@@ -15,7 +15,7 @@ public final class Figures {
     private Figures() {}
 
     /** The quantile of a figure among all requests that some traces stand for; 0 of none. */
-    static double quantile(
+    public static double quantile(
             Collection<WeightedTrace> traces, ToDoubleFunction<WeightedTrace> figure, double q) {
         return quantile(traces, WeightedTrace::weight, figure, q);
     }
@@ -37,27 +37,27 @@ public final class Figures {
     }
 
     /** The lower of two; 0 of no values. */
-    static double median(double[] values) {
+    public static double median(double[] values) {
         double[] sorted = values.clone();
         Arrays.sort(sorted);
         return sorted.length == 0 ? 0 : sorted[(sorted.length - 1) / 2];
     }
 
-    static double mean(double[] values) {
+    public static double mean(double[] values) {
         return Arrays.stream(values).average().orElse(0);
     }
 
     /** Whether the larger of two figures is at least a factor times the smaller. */
-    static boolean differ(double a, double b, double factor) {
+    public static boolean differ(double a, double b, double factor) {
         return a != b && Math.max(a, b) >= factor * Math.min(a, b);
     }
 
     /** The difference of two figures as a share of the larger. */
-    static double gap(double a, double b) {
+    public static double gap(double a, double b) {
         return a == b ? 0 : Math.abs(a - b) / Math.max(a, b);
     }
 
-    static double millis(long nanos) {
+    public static double millis(long nanos) {
         return nanos / NANOS_PER_MILLI;
     }
 
@@ -85,7 +85,7 @@ public final class Figures {
         return Math.abs(millis) >= 10_000 ? number(millis / 1000) + " s" : number(millis) + " ms";
     }
 
-    static String signedDuration(double millis) {
+    public static String signedDuration(double millis) {
         return (millis < 0 ? "−" : "+") + duration(Math.abs(millis));
     }
 

@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.tempopb.TraceCall;
-import io.tempo.querier.count.PickTraces;
+import io.tempo.querier.diagnosis.count.ListMatchingTraces;
 
 import java.util.function.UnaryOperator;
 
@@ -13,30 +13,30 @@ import java.util.function.UnaryOperator;
  * @param isEdge whether the peer has spans of its own, so that this span's self time is spent
  *     between the two services
  */
-record Operation(String service, String name, String peer, boolean isEdge) {
+public record Operation(String service, String name, String peer, boolean isEdge) {
 
     /** A span that calls nobody, or whose peer does not matter. */
-    Operation(String service, String name) {
+    public Operation(String service, String name) {
         this(service, name, "", false);
     }
 
-    static Operation of(TraceCall call) {
+    public static Operation of(TraceCall call) {
         return new Operation(call.getServiceName(), call.getName());
     }
 
     /** With other names for its services. */
-    Operation shown(UnaryOperator<String> services) {
+    public Operation shown(UnaryOperator<String> services) {
         return new Operation(
                 services.apply(service), name, isEdge ? services.apply(peer) : peer, isEdge);
     }
 
     /** The hash by which rows are asked for its spans, whomever they call. */
-    long hash() {
-        return PickTraces.hashOf(service, name);
+    public long hash() {
+        return ListMatchingTraces.hashOf(service, name);
     }
 
     /** Such as "cart GET /cart" or "payment POST to bank:443". */
-    String text() {
+    public String text() {
         return (service + " " + name).strip() + (peer.isEmpty() ? "" : " to " + peer);
     }
 }

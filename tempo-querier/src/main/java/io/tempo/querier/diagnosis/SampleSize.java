@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis;
 
-import io.tempo.querier.count.Count;
+import io.tempo.querier.diagnosis.count.Count;
 
 import java.util.Collection;
 
@@ -12,7 +12,7 @@ import java.util.Collection;
  */
 public record SampleSize(int traces, long total, boolean sampled) {
 
-    static SampleSize of(Collection<WeightedTrace> traces) {
+    public static SampleSize of(Collection<WeightedTrace> traces) {
         double total = traces.stream().mapToDouble(WeightedTrace::weight).sum();
         boolean isSampled = Math.round(total) > traces.size();
         return new SampleSize(traces.size(), Count.of(total, !isSampled).rounded(), isSampled);

@@ -1,9 +1,9 @@
 package io.tempo.querier.diagnosis;
 
 import io.tempo.core.cause.DetailsHint;
-import io.tempo.core.census.CensusPlan;
-import io.tempo.core.census.Stratum;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.Stratum;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.traceql.Pipeline;
@@ -13,7 +13,7 @@ import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.count.Extent;
+import io.tempo.querier.diagnosis.count.TraceRange;
 
 import java.util.Collection;
 import java.util.List;
@@ -109,15 +109,15 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /** All traces in and near the time of an extent. */
-    static Selection around(Extent extent) {
+    public static Selection around(TraceRange extent) {
         return new Selection(
                 ALL,
                 Math.max(0, extent.startSecond() - extent.reachSeconds()),
-                Math.min(CensusPlan.MAX_SECOND, extent.endSecond() + extent.reachSeconds()));
+                Math.min(CountPlan.MAX_SECOND, extent.endSecond() + extent.reachSeconds()));
     }
 
     /** The selection as a search with details; nothing can be added to that. */
-    Selection with(DetailsHint details) {
+    public Selection with(DetailsHint details) {
         return withQuery(query + " with (" + details.text() + ")");
     }
 
@@ -154,36 +154,36 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /** Whether it selects a trace exactly if it selects one of its parts. */
-    boolean isDecidedByParts() {
+    public boolean isDecidedByFragments() {
         return SpanRelations.isDecidedByParts(TraceQl.parseAndValidate(query));
     }
 
     /** At least one query, each of which finds some part of each of its traces. */
-    List<String> ofParts() {
+    public List<String> ofFragments() {
         List<Pipeline> filters = SpanRelations.partFilters(TraceQl.parseAndValidate(query));
         return filters.isEmpty() ? List.of(ALL) : filters.stream().map(Pipeline::text).toList();
     }
 
     /** What the block of some part of each of its traces meets. */
-    Condition ofSomePart() {
-        String filter = isDecidedByParts() ? query : ofParts().getFirst();
+    public Condition ofSomeFragment() {
+        String filter = isDecidedByFragments() ? query : ofFragments().getFirst();
         return Conditions.of(TraceQl.parseAndValidate(filter));
     }
 
     /** Its first and last nanosecond. */
-    Bounds nanos() {
+    public Bounds nanos() {
         return new Bounds(
                 TimeUnit.SECONDS.toNanos(startSeconds),
                 TimeUnit.SECONDS.toNanos(endSeconds + 1) - 1);
     }
 
     /** The plan that counts some kinds in its time. */
-    CensusPlan plan(long stepSeconds, Stratum.Kind... kinds) {
-        return new CensusPlan(startSeconds, endSeconds, stepSeconds, Set.of(kinds));
+    public CountPlan plan(long stepSeconds, Stratum.Kind... kinds) {
+        return new CountPlan(startSeconds, endSeconds, stepSeconds, Set.of(kinds));
     }
 
     /** The same query in so many seconds before this time. */
-    Selection before(long seconds) {
+    public Selection before(long seconds) {
         return during(Math.max(0, startSeconds - seconds), Math.max(0, startSeconds - 1));
     }
 
@@ -198,7 +198,7 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /** Whether the time ranges share more than a boundary. */
-    boolean overlaps(Selection other) {
+    public boolean overlaps(Selection other) {
         return startSeconds < other.endSeconds && other.startSeconds < endSeconds;
     }
 }

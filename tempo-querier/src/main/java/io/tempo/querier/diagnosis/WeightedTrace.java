@@ -14,32 +14,32 @@ import java.util.List;
  * @param weight how many requests it stands for: stored ones that were not drawn, and those that
  *     were dropped by sampling before they were stored
  * @param key its key in rows
- * @param places the keys of the places that have its parts
+ * @param sources the keys of the places that have its parts
  */
-record WeightedTrace(TraceMatch trace, double weight, long key, List<Object> places) {
-    TraceId id() {
+public record WeightedTrace(TraceMatch trace, double weight, long key, List<Object> sources) {
+    public TraceId id() {
         return trace.traceId();
     }
 
-    TraceDetails details() {
+    public TraceDetails details() {
         return trace.details();
     }
 
-    List<TraceCall> calls() {
+    public List<TraceCall> calls() {
         return details().calls();
     }
 
     /** The stored requests that it stands for. */
-    double stored() {
+    public double stored() {
         return weight / details().adjustedCount();
     }
 
-    Outcome outcome() {
+    public Outcome outcome() {
         return trace.details().outcome();
     }
 
     /** The operation of the root; if that is missing, of the top span. */
-    Operation root() {
+    public Operation root() {
         return new Operation(trace.topService(), trace.topOperation());
     }
 }

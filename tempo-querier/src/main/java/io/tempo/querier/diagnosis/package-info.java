@@ -1,21 +1,20 @@
 /**
- * Conclusions from many traces: groups of errors, who is hit by one, and what changed between two
- * sets of traces. Counts come from {@linkplain io.tempo.querier.count rows}, and explanations from
- * samples of the counted traces. The public records are the JSON of the API. Nothing here knows
- * HTTP.
+ * The diagnosis draws conclusions from many traces, so that the web UI, the command line and MCP
+ * agree. It counts every trace that a query selects, and reads a sample of them only to explain
+ * what it has counted. Its public records are the JSON of the API, but nothing here knows HTTP.
  *
- * <p>The main groups of classes, each with the one to read first:
+ * <p>This package has the values that all parts share. The parts are, from the bottom up:
  *
  * <ul>
- *   <li>The traces behind an answer: {@code Population}, with {@code CountedRange}, {@code
- *       RangeJoin} and {@code SplitFilter}.
- *   <li>Samples: {@code TreeSample} for call trees, and {@code Picking} for attributes.
- *   <li>Counts of requests: {@code Requests}.
- *   <li>Errors: {@code ErrorGroups}, with {@code ErrorTimeline} and {@code ImpactSearch}.
- *   <li>What changed: {@code Changes}, with {@code CallTree}, {@code Differences} and {@code
- *       DifferingAttributes}.
- *   <li>Statistical tests: {@code TimeChange}, {@code ErrorChange}, {@code CallChange}, with {@code
- *       RankScore} and {@code RatioScore}.
+ *   <li>{@code count}: the queries that jobs run on the rows of an index, and their results.
+ *   <li>{@code population}: the traces behind one answer, and samples of them.
+ *   <li>{@code statistics}: the tests that tell a change from chance.
+ *   <li>{@code requests}: the counts of requests by time and duration.
+ *   <li>{@code errors}: the groups of errors, and who is hit by each.
+ *   <li>{@code changes}: what differs between the current traces and a baseline.
+ *   <li>{@code incident}: the faults in a time range, and {@code alert}, which sends them to an
+ *       Alertmanager.
+ *   <li>{@code map}: the service map.
  * </ul>
  */
 package io.tempo.querier.diagnosis;

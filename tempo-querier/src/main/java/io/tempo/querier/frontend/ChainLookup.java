@@ -1,11 +1,11 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.split.Place;
+import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.TraceChains;
-import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
@@ -21,41 +21,42 @@ final class ChainLookup {
     /**
      * The further parts, by place.
      *
-     * @param parts those whose neighbours may not all have been searched
-     * @param searched the {@linkplain PlaceShare#key keys} of the places that were
+     * @param fragments those whose neighbours may not all have been searched
+     * @param searched the {@linkplain SourceFragments#key keys} of the places that were
      */
-    static List<PlaceShare> follow(
+    static List<SourceFragments> follow(
             QuerySession session,
-            List<PlaceShare> parts,
-            Stream<PlaceShare> places,
+            List<SourceFragments> fragments,
+            Stream<SourceFragments> sources,
             Set<Object> searched)
             throws InterruptedException {
-        List<PlaceShare> found = new ArrayList<>();
-        if (parts.isEmpty()) {
+        List<SourceFragments> found = new ArrayList<>();
+        if (fragments.isEmpty()) {
             return found;
         }
-        TraceChains<PlaceShare> chains =
+        TraceChains<SourceFragments> chains =
                 new TraceChains<>(
-                        places.filter(place -> !searched.contains(place.key())).toList(),
-                        PlaceShare::times,
-                        Place::areNeighbours);
-        parts.forEach(part -> chains.add(part.with(TraceIds.NONE), part.traces()));
+                        sources.filter(source -> !searched.contains(source.key())).toList(),
+                        SourceFragments::times,
+                        FragmentSource::areNeighbours);
+        fragments.forEach(fragment -> chains.add(fragment.with(TraceIds.NONE), fragment.traces()));
         for (var lookups = chains.next(); !lookups.isEmpty(); lookups = chains.next()) {
             List<PlannedJob> jobs = new ArrayList<>();
-            for (PlaceShare place : lookups.keySet()) {
-                List<PlaceShare> asked = List.of(place.with(lookups.get(place)));
-                jobs.add(JoinPlanner.jobOn(Task.FindSplit.PARTS, asked, place.times()));
+            for (SourceFragments source : lookups.keySet()) {
+                List<SourceFragments> asked = List.of(source.with(lookups.get(source)));
+                jobs.add(JoinPlanner.jobOn(Task.FindSplit.PARTS, asked, source.times()));
             }
             session.runInOrder(
                     jobs,
                     (job, result) -> {
-                        PlaceShare asked = ((Scope.Shares) job.job().scope()).shares().getFirst();
+                        SourceFragments asked =
+                                ((Scope.Shares) job.job().scope()).shares().getFirst();
                         List<TraceIds> traces = Task.FindSplit.PARTS.answerOf(result).byPlace();
                         chains.add(asked.with(TraceIds.NONE), TraceIds.union(traces));
                     });
         }
-        chains.parts().forEach((place, traces) -> found.add(place.with(traces)));
-        found.removeIf(part -> searched.contains(part.key()));
+        chains.fragments().forEach((source, traces) -> found.add(source.with(traces)));
+        found.removeIf(fragment -> searched.contains(fragment.key()));
         return found;
     }
 }

@@ -8,10 +8,10 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SourceFragments;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ final class DeferredMatches {
     private final TopTraces ranked;
 
     /** The deferred matches of each scan that has some. */
-    private final List<PlaceShare> byScan = new ArrayList<>();
+    private final List<SourceFragments> byScan = new ArrayList<>();
 
     /** The matches of a task, of which {@code read} gets those that are complete. */
     DeferredMatches(SearchTask task, TopTraces read) {
@@ -94,7 +94,7 @@ final class DeferredMatches {
             BlockMeta block = job.job().scope().block().orElseThrow();
             TraceIds ids =
                     TraceIds.of(deferred.get(true).stream().map(TraceMatch::traceId).toList());
-            byScan.add(PlaceShare.of(job.job().tenant(), block).with(ids));
+            byScan.add(SourceFragments.of(job.job().tenant(), block).with(ids));
         }
         return deferred.get(false);
     }

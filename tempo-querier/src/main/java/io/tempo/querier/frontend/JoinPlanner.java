@@ -4,11 +4,11 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.split.Place;
+import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
@@ -24,8 +24,8 @@ import java.util.TreeMap;
 /**
  * Plans the jobs that judge split traces. A job has a range of the ids of neighbouring places, so
  * that it reads a page once for all traces in it. Parts that are further apart than {@link
- * Place#REACH} go to different jobs, whichever way they were found, so that a trace ranks the same
- * on every page of a search.
+ * FragmentSource#REACH} go to different jobs, whichever way they were found, so that a trace ranks
+ * the same on every page of a search.
  */
 final class JoinPlanner {
     /** Few enough that the split traces of some minutes keep several processors busy. */
@@ -34,44 +34,46 @@ final class JoinPlanner {
     /**
      * Each job costs requests to all its places, so many small blocks are divided by time first.
      */
-    private static final int PLACES_PER_JOB = 16;
+    private static final int SOURCES_PER_JOB = 16;
 
     private final Task.OfTables<?> task;
     private final int tracesPerJob;
 
     /** By ascending start. */
-    private final List<PlaceShare> places;
+    private final List<SourceFragments> sources;
 
     private final Map<BatchKey, Batch> open = new LinkedHashMap<>();
     private final List<PlannedJob> jobs = new ArrayList<>();
 
     /** A trace has a second cluster if some of its parts are far from the first. */
-    private record BatchKey(int places, int cluster) {}
+    private record BatchKey(int sources, int cluster) {}
 
     private static final class Batch {
-        final Map<Integer, TraceIds.Builder> byPlace = new HashMap<>();
+        final Map<Integer, TraceIds.Builder> bySource = new HashMap<>();
         int traces;
     }
 
-    private JoinPlanner(Task.OfTables<?> task, Collection<PlaceShare> shares, int tracesPerJob) {
+    private JoinPlanner(
+            Task.OfTables<?> task, Collection<SourceFragments> shares, int tracesPerJob) {
         this.task = task;
         this.tracesPerJob = tracesPerJob;
-        Comparator<PlaceShare> order =
-                Comparator.comparingLong((PlaceShare share) -> share.times().min())
+        Comparator<SourceFragments> order =
+                Comparator.comparingLong((SourceFragments share) -> share.times().min())
                         .thenComparing(share -> share.stored().map(BlockMeta::blockId).toString());
-        this.places = shares.stream().filter(one -> !one.traces().isEmpty()).sorted(order).toList();
+        this.sources =
+                shares.stream().filter(one -> !one.traces().isEmpty()).sorted(order).toList();
     }
 
     /** The jobs for the traces of some shares, of which each place has one; newest first. */
-    static List<PlannedJob> plan(Task.OfTables<?> task, Collection<PlaceShare> shares) {
+    static List<PlannedJob> plan(Task.OfTables<?> task, Collection<SourceFragments> shares) {
         return plan(task, shares, TRACES_PER_JOB);
     }
 
     /** Likewise, with at most so many traces in a job. */
     static List<PlannedJob> plan(
-            Task.OfTables<?> task, Collection<PlaceShare> shares, int tracesPerJob) {
+            Task.OfTables<?> task, Collection<SourceFragments> shares, int tracesPerJob) {
         JoinPlanner planner = new JoinPlanner(task, shares, tracesPerJob);
-        TraceIds all = TraceIds.union(shares.stream().map(PlaceShare::traces).toList());
+        TraceIds all = TraceIds.union(shares.stream().map(SourceFragments::traces).toList());
         for (int from = 0; from < all.size(); from += tracesPerJob) {
             planner.addRange(all.slice(from, Math.min(all.size(), from + tracesPerJob)));
         }
@@ -81,20 +83,20 @@ final class JoinPlanner {
     }
 
     private void addRange(TraceIds range) {
-        List<TraceIds> byPlace =
-                places.stream()
-                        .map(place -> place.traces().between(range.get(0), range.last()))
+        List<TraceIds> bySource =
+                sources.stream()
+                        .map(source -> source.traces().between(range.get(0), range.last()))
                         .toList();
-        int[] next = new int[places.size()];
-        int[] holders = new int[places.size()];
+        int[] next = new int[sources.size()];
+        int[] holders = new int[sources.size()];
         for (int i = 0; i < range.size(); i++) {
             TraceId id = range.get(i);
             int count = 0;
-            for (int place = 0; place < next.length; place++) {
-                TraceIds own = byPlace.get(place);
-                if (next[place] < own.size() && own.get(next[place]).equals(id)) {
-                    next[place]++;
-                    holders[count++] = place;
+            for (int source = 0; source < next.length; source++) {
+                TraceIds own = bySource.get(source);
+                if (next[source] < own.size() && own.get(next[source]).equals(id)) {
+                    next[source]++;
+                    holders[count++] = source;
                 }
             }
             addTrace(id, Arrays.copyOf(holders, count));
@@ -103,23 +105,24 @@ final class JoinPlanner {
 
     private void addTrace(TraceId id, int[] holders) {
         for (int from = 0, to = 0, cluster = 0; from < holders.length; from = to) {
-            Bounds times = places.get(holders[to++]).times();
-            while (to < holders.length && Place.areNear(times, places.get(holders[to]).times())) {
-                times = times.union(places.get(holders[to++]).times());
+            Bounds times = sources.get(holders[to++]).times();
+            while (to < holders.length
+                    && FragmentSource.areNear(times, sources.get(holders[to]).times())) {
+                times = times.union(sources.get(holders[to++]).times());
             }
             if (times.min() <= task.endNanos() && times.max() >= task.startNanos()) {
                 add(
                         id,
                         Arrays.copyOfRange(holders, from, to),
-                        new BatchKey(holders[to - 1] / PLACES_PER_JOB, cluster++));
+                        new BatchKey(holders[to - 1] / SOURCES_PER_JOB, cluster++));
             }
         }
     }
 
     private void add(TraceId id, int[] holders, BatchKey key) {
         Batch batch = open.computeIfAbsent(key, _ -> new Batch());
-        for (int place : holders) {
-            batch.byPlace.computeIfAbsent(place, _ -> new TraceIds.Builder()).add(id);
+        for (int source : holders) {
+            batch.bySource.computeIfAbsent(source, _ -> new TraceIds.Builder()).add(id);
         }
         if (++batch.traces == tracesPerJob) {
             close(open.remove(key));
@@ -127,19 +130,19 @@ final class JoinPlanner {
     }
 
     private void close(Batch batch) {
-        List<PlaceShare> shares = new ArrayList<>();
-        new TreeMap<>(batch.byPlace)
-                .forEach((place, ids) -> shares.add(places.get(place).with(ids.build())));
-        jobs.add(jobOn(task, shares, PlaceShare.timesOf(shares)));
+        List<SourceFragments> shares = new ArrayList<>();
+        new TreeMap<>(batch.bySource)
+                .forEach((source, ids) -> shares.add(sources.get(source).with(ids.build())));
+        jobs.add(jobOn(task, shares, SourceFragments.timesOf(shares)));
     }
 
     /**
      * A job on some places, whose traces start within some times, or have a clock that is ahead.
      */
-    static PlannedJob jobOn(Task<?> task, List<PlaceShare> shares, Bounds times) {
+    static PlannedJob jobOn(Task<?> task, List<SourceFragments> shares, Bounds times) {
         long end =
                 shares.stream()
-                        .flatMap(share -> share.place().block().stream())
+                        .flatMap(share -> share.source().block().stream())
                         .mapToLong(BlockMeta::latestStartNanos)
                         .reduce(times.max(), Math::max);
         return new PlannedJob(

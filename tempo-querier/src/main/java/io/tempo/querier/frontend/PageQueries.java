@@ -14,15 +14,15 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.querier.count.RowsAnswer;
-import io.tempo.querier.count.RowsQuestion;
+import io.tempo.querier.diagnosis.count.RowsQuery;
+import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.Task;
 
@@ -50,7 +50,7 @@ public final class PageQueries {
     private final QuerySession session;
     private final TraceLookup lookup;
     private final SharedJoins joins;
-    private List<PlaceShare> places;
+    private List<SourceFragments> sources;
 
     /** Makes an answer. It is called again if a block is deleted meanwhile. */
     @FunctionalInterface
@@ -59,7 +59,7 @@ public final class PageQueries {
     }
 
     /** A trace, and the keys of the places that have its parts. */
-    public record Located(TraceId id, List<Object> places) {}
+    public record Located(TraceId id, List<Object> sources) {}
 
     PageQueries(QuerySession session, TraceLookup lookup, SharedJoins joins) {
         this.session = session;
@@ -68,11 +68,11 @@ public final class PageQueries {
     }
 
     /** All places of the tenants: blocks, spans in memory, and partitions of the span log. */
-    public List<PlaceShare> places() throws InterruptedException {
-        if (places == null) {
-            places = SplitPlanner.listPlaces(session, 0);
+    public List<SourceFragments> sources() throws InterruptedException {
+        if (sources == null) {
+            sources = SplitPlanner.listSources(session, 0);
         }
-        return places;
+        return sources;
     }
 
     /** The joins that the requests of a page share. */
@@ -81,11 +81,11 @@ public final class PageQueries {
     }
 
     /** Tells the places that may meet a condition, as far as their indexes know. */
-    public Predicate<PlaceShare> mayMeet(List<PlaceShare> some, Condition condition)
+    public Predicate<SourceFragments> mayMeet(List<SourceFragments> some, Condition condition)
             throws InterruptedException {
-        List<BlockMeta> blocks = some.stream().flatMap(place -> place.stored().stream()).toList();
+        List<BlockMeta> blocks = some.stream().flatMap(source -> source.stored().stream()).toList();
         Predicate<BlockMeta> passes = session.selector().mayMeet(blocks, condition);
-        return place -> place.stored().map(passes::test).orElse(true);
+        return source -> source.stored().map(passes::test).orElse(true);
     }
 
     /**
@@ -95,18 +95,18 @@ public final class PageQueries {
      * @param answers takes the answer of each job with its place, in the order of the places
      */
     public void ask(
-            RowsQuestion question,
-            List<PlaceShare> scopes,
-            BiConsumer<PlaceShare, RowsAnswer> answers)
+            RowsQuery question,
+            List<SourceFragments> scopes,
+            BiConsumer<SourceFragments, RowsResult> answers)
             throws InterruptedException {
         RowsTask task = new RowsTask(question);
         List<PlannedJob> jobs = new ArrayList<>();
-        for (PlaceShare one : scopes) {
+        for (SourceFragments one : scopes) {
             String name =
-                    one.place() instanceof Scope.Partitions some
+                    one.source() instanceof Scope.Partitions some
                             ? some.name()
                             : one.key().toString();
-            Job job = new Job(one.tenant(), task, one.place());
+            Job job = new Job(one.tenant(), task, one.source());
             jobs.add(new PlannedJob(job, name, one.times().min(), one.times().max()));
         }
         Merger merger =
@@ -115,7 +115,7 @@ public final class PageQueries {
                     Job job = done.job();
                     Bounds times = new Bounds(done.startNanos(), done.endNanos());
                     answers.accept(
-                            new PlaceShare(job.tenant(), job.scope(), times, TraceIds.NONE),
+                            new SourceFragments(job.tenant(), job.scope(), times, TraceIds.NONE),
                             task.answerOf(result).rows());
                 };
         session.run(task, jobs, merger, _ -> {});
@@ -160,26 +160,27 @@ public final class PageQueries {
      * The places with some keys. If one has been merged or moved since, all places may have its
      * spans.
      */
-    public List<PlaceShare> placesOf(Collection<Object> keys) throws InterruptedException {
+    public List<SourceFragments> sourcesOf(Collection<Object> keys) throws InterruptedException {
         Set<Object> wanted = Set.copyOf(keys);
-        List<PlaceShare> found =
-                places().stream().filter(one -> wanted.contains(one.key())).toList();
-        return found.size() == wanted.size() ? found : places();
+        List<SourceFragments> found =
+                sources().stream().filter(one -> wanted.contains(one.key())).toList();
+        return found.size() == wanted.size() ? found : sources();
     }
 
     private List<PlannedJob> jobsOn(Task.OfTables<?> task, Collection<Located> traces)
             throws InterruptedException {
-        Map<Object, PlaceShare> byKey = new LinkedHashMap<>();
+        Map<Object, SourceFragments> byKey = new LinkedHashMap<>();
         ListMultimap<Object, TraceId> ids = ArrayListMultimap.create();
-        for (var some : Multimaps.index(traces, Located::places).asMap().entrySet()) {
-            for (PlaceShare place : placesOf(some.getKey())) {
-                byKey.put(place.key(), place);
-                some.getValue().forEach(trace -> ids.put(place.key(), trace.id));
+        for (var some : Multimaps.index(traces, Located::sources).asMap().entrySet()) {
+            for (SourceFragments source : sourcesOf(some.getKey())) {
+                byKey.put(source.key(), source);
+                some.getValue().forEach(trace -> ids.put(source.key(), trace.id));
             }
         }
-        ListMultimap<TenantId, PlaceShare> shares = LinkedListMultimap.create();
+        ListMultimap<TenantId, SourceFragments> shares = LinkedListMultimap.create();
         byKey.forEach(
-                (key, place) -> shares.put(place.tenant(), place.with(TraceIds.of(ids.get(key)))));
+                (key, source) ->
+                        shares.put(source.tenant(), source.with(TraceIds.of(ids.get(key)))));
         int tracesPerJob =
                 traces.size() <= FEW_TRACES ? FEW_TRACES_PER_JOB : JoinPlanner.TRACES_PER_JOB;
         return shares.asMap().values().stream()

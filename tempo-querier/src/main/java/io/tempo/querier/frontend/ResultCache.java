@@ -18,8 +18,8 @@ import io.tempo.core.storage.blocks.CacheMetrics;
 import io.tempo.querier.job.CachedResult;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
 
@@ -69,7 +69,7 @@ public final class ResultCache {
             if (scope instanceof Scope.Shares all) {
                 return new Data(
                         all.shares().stream()
-                                .flatMap(share -> of(share.place()).blocks.stream())
+                                .flatMap(share -> of(share.source()).blocks.stream())
                                 .toList(),
                         0,
                         0);
@@ -187,7 +187,7 @@ public final class ResultCache {
         }
         Hasher traces = Hashing.sha256().newHasher().putBytes(job.subset().without().toBytes());
         if (job.scope() instanceof Scope.Shares all) {
-            for (PlaceShare share : all.shares()) {
+            for (SourceFragments share : all.shares()) {
                 traces.putInt(share.traces().size()).putBytes(share.traces().toBytes());
             }
         }
@@ -206,7 +206,7 @@ public final class ResultCache {
     /** A local block shares its results with a stored copy of the same identity. */
     private static boolean isOfBlocks(Scope scope) {
         return scope instanceof Scope.Shares all
-                ? all.shares().stream().allMatch(share -> isOfBlocks(share.place()))
+                ? all.shares().stream().allMatch(share -> isOfBlocks(share.source()))
                 : scope instanceof Scope.LocalBlock || scope.isStored();
     }
 

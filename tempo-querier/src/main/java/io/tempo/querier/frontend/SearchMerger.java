@@ -24,7 +24,7 @@ final class SearchMerger implements Merger {
     private final TopTraces top;
     private final DeferredMatches deferred;
     private final SeenMoment seen;
-    private final FailingParts failing = new FailingParts();
+    private final FailingFragments failing = new FailingFragments();
     private final Set<TraceId> ofLiveStores = new HashSet<>();
 
     SearchMerger(SearchTask task, TopTraces top, List<Sources> sources) {
@@ -84,7 +84,7 @@ final class SearchMerger implements Merger {
                         .takeWhile(
                                 job ->
                                         DeferredMatches.isAllowedIn(job)
-                                                && job.place().equals(timed.getFirst().place()))
+                                                && job.source().equals(timed.getFirst().source()))
                         .count();
         return new RampUp(
                 ofAnyTime + (int) Math.max(NEWEST_JOBS, ofNewestBlock),

@@ -103,7 +103,7 @@ final class SeriesMerger implements Merger {
         split.findAll();
         List<PlannedJob> joins = split.joins();
         session.runInOrder(
-                split.partsIn(answered),
+                split.fragmentsIn(answered),
                 (_, result) -> all.subtract(task.answerOf(result).series()));
         return Stream.concat(joins.stream(), scans.stream().flatMap(split::without))
                 .sorted(PlannedJob.NEWEST_FIRST)

@@ -10,10 +10,10 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
-import io.tempo.core.split.Place;
-import io.tempo.querier.job.PlaceShare;
+import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.Task;
 
 import java.time.Duration;
@@ -46,7 +46,7 @@ final class SplitPlanner {
 
     private final QuerySession session;
     private final Task.OfTables<?> task;
-    private final List<PlaceShare> places = new ArrayList<>();
+    private final List<SourceFragments> fragmentSources = new ArrayList<>();
     private final List<PlannedJob> jobs = new ArrayList<>();
 
     /** False for stretched blocks whose index shows that their spans are at other times. */
@@ -58,33 +58,34 @@ final class SplitPlanner {
     }
 
     /** The jobs, newest first, and all places that their traces can reach. */
-    record Plan(List<PlannedJob> jobs, List<PlaceShare> places) {}
+    record Plan(List<PlannedJob> jobs, List<SourceFragments> sources) {}
 
     static Plan plan(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
         SplitPlanner planner = new SplitPlanner(session, task);
-        planner.places.addAll(listPlaces(session, 2));
+        planner.fragmentSources.addAll(listSources(session, 2));
         planner.addJobs(planner.targets(), PERIODS);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
-        return new Plan(planner.jobs, planner.places);
+        return new Plan(planner.jobs, planner.fragmentSources);
     }
 
     /**
      * All places of a query's tenants.
      *
-     * @param leastPlaces with fewer, live-stores are not asked for their times, and are left out
+     * @param leastSources with fewer, live-stores are not asked for their times, and are left out
      */
-    static List<PlaceShare> listPlaces(QuerySession session, int leastPlaces)
+    static List<SourceFragments> listSources(QuerySession session, int leastSources)
             throws InterruptedException {
-        List<PlaceShare> places = new ArrayList<>();
+        List<SourceFragments> fragmentSources = new ArrayList<>();
         Task.ListRecent times = new Task.ListRecent(false);
         List<PlannedJob> questions = new ArrayList<>();
         for (Sources sources : session.sources()) {
             TenantId tenant = sources.tenant();
-            sources.blocks().forEach(block -> places.add(PlaceShare.of(tenant, block)));
-            sources.recent().forEach(part -> places.add(PlaceShare.of(tenant, part)));
+            sources.blocks()
+                    .forEach(block -> fragmentSources.add(SourceFragments.of(tenant, block)));
+            sources.recent().forEach(part -> fragmentSources.add(SourceFragments.of(tenant, part)));
             sources.partitions().forEach(some -> questions.add(PlannedJob.of(some, tenant, times)));
         }
-        if (places.size() + questions.size() >= leastPlaces) {
+        if (fragmentSources.size() + questions.size() >= leastSources) {
             session.runInOrder(
                     questions,
                     (asked, result) ->
@@ -92,48 +93,50 @@ final class SplitPlanner {
                                     .times()
                                     .map(
                                             known ->
-                                                    new PlaceShare(
+                                                    new SourceFragments(
                                                             asked.job().tenant(),
                                                             asked.job().scope(),
                                                             known,
                                                             TraceIds.NONE))
-                                    .ifPresent(places::add));
+                                    .ifPresent(fragmentSources::add));
         }
-        return places;
+        return fragmentSources;
     }
 
     /** The smallest set of targets. Also drops the places that are too far away to matter. */
-    private List<PlaceShare> targets() throws InterruptedException {
+    private List<SourceFragments> targets() throws InterruptedException {
         long end = endNanos();
         if (task.usesIndex()) {
             List<BlockMeta> stretched =
-                    places.stream()
-                            .filter(place -> Place.isStretched(place.times()))
-                            .filter(place -> Place.areNear(place.times(), window()))
-                            .flatMap(place -> place.stored().stream())
+                    fragmentSources.stream()
+                            .filter(source -> FragmentSource.isStretched(source.times()))
+                            .filter(source -> FragmentSource.areNear(source.times(), window()))
+                            .flatMap(source -> source.stored().stream())
                             .toList();
-            long from = Math.max(0, task.startNanos() - Place.REACH.toNanos());
-            long to = LongMath.saturatedAdd(task.endNanos(), Place.REACH.toNanos());
+            long from = Math.max(0, task.startNanos() - FragmentSource.REACH.toNanos());
+            long to = LongMath.saturatedAdd(task.endNanos(), FragmentSource.REACH.toNanos());
             hasTracesNearWindow = session.selector().mayOverlap(stretched, from, to);
         }
-        Predicate<PlaceShare> isInTime =
-                place -> place.times().min() <= end && place.times().max() >= task.startNanos();
-        List<PlaceShare> targets = where(isInTime.and(this::isNearWindow));
+        Predicate<SourceFragments> isInTime =
+                source -> source.times().min() <= end && source.times().max() >= task.startNanos();
+        List<SourceFragments> targets = where(isInTime.and(this::isNearWindow));
         if (targets.isEmpty()) {
             return targets;
         }
-        Bounds times = reach(PlaceShare.timesOf(targets));
-        places.removeIf(place -> !Place.areNear(place.times(), times));
+        Bounds times = reach(SourceFragments.timesOf(targets));
+        fragmentSources.removeIf(source -> !FragmentSource.areNear(source.times(), times));
         if (task instanceof SearchTask search && search.since() != 0) {
-            return where(place -> place.stored().isEmpty());
+            return where(source -> source.stored().isEmpty());
         }
-        if (places.size() > INDEX_ADVANTAGE * targets.size()) {
+        if (fragmentSources.size() > INDEX_ADVANTAGE * targets.size()) {
             return targets;
         }
-        List<BlockMeta> blocks = places.stream().flatMap(place -> place.stored().stream()).toList();
+        List<BlockMeta> blocks =
+                fragmentSources.stream().flatMap(source -> source.stored().stream()).toList();
         for (Condition condition : conditions()) {
             Predicate<BlockMeta> passes = session.selector().mayMeet(blocks, condition);
-            List<PlaceShare> left = where(place -> place.stored().map(passes::test).orElse(true));
+            List<SourceFragments> left =
+                    where(source -> source.stored().map(passes::test).orElse(true));
             targets = left.size() < targets.size() ? left : targets;
         }
         return targets;
@@ -141,21 +144,21 @@ final class SplitPlanner {
 
     /** The times that a chain of parts can cover, if one of them is within some times. */
     private Bounds reach(Bounds times) {
-        List<Bounds> all = places.stream().map(PlaceShare::times).toList();
+        List<Bounds> all = fragmentSources.stream().map(SourceFragments::times).toList();
         Bounds reached = times;
         for (Comparator<Bounds> outwards :
                 List.of(
                         Comparator.comparingLong(Bounds::min),
                         Comparator.comparingLong(Bounds::max).reversed())) {
             for (Bounds next : all.stream().sorted(outwards).toList()) {
-                reached = Place.areNear(reached, next) ? reached.union(next) : reached;
+                reached = FragmentSource.areNear(reached, next) ? reached.union(next) : reached;
             }
         }
         return reached;
     }
 
     private List<Condition> conditions() {
-        return !task.usesIndex() || places.size() < 2
+        return !task.usesIndex() || fragmentSources.size() < 2
                 ? List.of()
                 : task.partFilters().stream()
                         .map(Conditions::of)
@@ -176,23 +179,23 @@ final class SplitPlanner {
                         .filter(start -> start >= 0 && start < task.endNanos())
                         .orElse(task.endNanos());
         // A search also finds a trace if its window lies between two parts.
-        return Math.max(end, task.startNanos() + Place.REACH.toNanos());
+        return Math.max(end, task.startNanos() + FragmentSource.REACH.toNanos());
     }
 
-    private List<PlaceShare> where(Predicate<PlaceShare> wanted) {
-        return places.stream().filter(wanted).toList();
+    private List<SourceFragments> where(Predicate<SourceFragments> wanted) {
+        return fragmentSources.stream().filter(wanted).toList();
     }
 
     /** Periods are aligned, so that a query whose window moves finds most jobs in the cache. */
-    private void addJobs(List<PlaceShare> targets, List<Duration> periods) {
+    private void addJobs(List<SourceFragments> targets, List<Duration> periods) {
         long nanos = periods.getFirst().toNanos();
-        for (List<PlaceShare> some :
+        for (List<SourceFragments> some :
                 targets.stream()
-                        .collect(Collectors.groupingBy(place -> place.times().max() / nanos))
+                        .collect(Collectors.groupingBy(source -> source.times().max() / nanos))
                         .values()) {
             long traces =
                     some.stream()
-                            .flatMap(place -> place.stored().stream())
+                            .flatMap(source -> source.stored().stream())
                             .mapToLong(BlockMeta::totalObjects)
                             .sum();
             if (periods.size() > 1 && (traces > TRACES_PER_JOB || some.size() > TARGETS_PER_JOB)) {
@@ -204,34 +207,36 @@ final class SplitPlanner {
     }
 
     /** In the middle of a stretched place, only the spans at the query's time matter. */
-    private boolean areCompared(PlaceShare a, PlaceShare b) {
-        return Place.areNeighbours(a.times(), b.times())
-                || (Place.areNear(a.times(), b.times()) && isNearWindow(a) && isNearWindow(b));
+    private boolean areCompared(SourceFragments a, SourceFragments b) {
+        return FragmentSource.areNeighbours(a.times(), b.times())
+                || (FragmentSource.areNear(a.times(), b.times())
+                        && isNearWindow(a)
+                        && isNearWindow(b));
     }
 
-    private boolean isNearWindow(PlaceShare place) {
-        return Place.areNear(place.times(), window())
-                && place.stored().map(hasTracesNearWindow::test).orElse(true);
+    private boolean isNearWindow(SourceFragments source) {
+        return FragmentSource.areNear(source.times(), window())
+                && source.stored().map(hasTracesNearWindow::test).orElse(true);
     }
 
     private Bounds window() {
         return new Bounds(task.startNanos(), task.endNanos());
     }
 
-    private void addJob(List<PlaceShare> targets) {
-        Map<Object, PlaceShare> compared = new LinkedHashMap<>();
+    private void addJob(List<SourceFragments> targets) {
+        Map<Object, SourceFragments> compared = new LinkedHashMap<>();
         targets.forEach(target -> compared.put(target.key(), target));
-        Bounds times = PlaceShare.timesOf(targets);
-        List<PlaceShare> near = where(place -> Place.areNear(place.times(), times));
-        for (PlaceShare place : near) {
-            if (targets.stream().anyMatch(target -> areCompared(target, place))) {
-                compared.putIfAbsent(place.key(), place);
+        Bounds times = SourceFragments.timesOf(targets);
+        List<SourceFragments> near = where(source -> FragmentSource.areNear(source.times(), times));
+        for (SourceFragments source : near) {
+            if (targets.stream().anyMatch(target -> areCompared(target, source))) {
+                compared.putIfAbsent(source.key(), source);
             }
         }
         if (compared.size() > 1) {
             jobs.add(
                     JoinPlanner.jobOn(
-                            new Task.FindSplit(targets.size(), SplitTraces.maxParts(session)),
+                            new Task.FindSplit(targets.size(), SplitTraces.maxFragments(session)),
                             List.copyOf(compared.values()),
                             times));
         }

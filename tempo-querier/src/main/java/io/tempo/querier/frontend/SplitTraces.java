@@ -8,9 +8,9 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
 
@@ -35,46 +35,46 @@ import java.util.stream.Stream;
 final class SplitTraces {
 
     /** An id is in the scan of its place and in a job that joins it. */
-    private static final long PART_BYTES = 2L * TraceId.BYTES;
+    private static final long FRAGMENT_BYTES = 2L * TraceId.BYTES;
 
     private final QuerySession session;
     private final Task.OfTables<?> task;
     private final Deque<PlannedJob> pending;
-    private final List<PlaceShare> reachable;
+    private final List<SourceFragments> reachable;
 
     /** The keys of the targets of pending jobs. */
     private final Set<Object> unknown = new HashSet<>();
 
-    private final Map<Object, PlaceShare> found = new LinkedHashMap<>();
+    private final Map<Object, SourceFragments> found = new LinkedHashMap<>();
 
     /** The keys of the places that were compared with all their neighbours. */
     private final Set<Object> compared = new HashSet<>();
 
-    private long parts;
+    private long fragments;
 
     SplitTraces(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
 
         this.session = session;
         this.task = task;
         SplitPlanner.Plan plan = SplitPlanner.plan(session, task);
-        this.reachable = plan.places();
+        this.reachable = plan.sources();
         this.pending = new ArrayDeque<>(plan.jobs());
         pending.forEach(job -> targetsOf(job).forEach(unknown::add));
     }
 
-    private static List<PlaceShare> placesOf(PlannedJob find) {
+    private static List<SourceFragments> sourcesOf(PlannedJob find) {
         return ((Scope.Shares) find.job().scope()).shares();
     }
 
     private static Stream<Object> targetsOf(PlannedJob find) {
-        return placesOf(find).stream()
+        return sourcesOf(find).stream()
                 .limit(((Task.FindSplit) find.job().task()).targets())
-                .map(PlaceShare::key);
+                .map(SourceFragments::key);
     }
 
     /** A query whose split traces have more parts is partial. */
-    static int maxParts(QuerySession session) {
-        return Ints.saturatedCast(session.maxPlanBytes() / PART_BYTES);
+    static int maxFragments(QuerySession session) {
+        return Ints.saturatedCast(session.maxPlanBytes() / FRAGMENT_BYTES);
     }
 
     boolean isComplete() {
@@ -96,7 +96,7 @@ final class SplitTraces {
     }
 
     /** Returns the parts that were not known before. */
-    private Collection<PlaceShare> find(int count, Predicate<PlannedJob> needed)
+    private Collection<SourceFragments> find(int count, Predicate<PlannedJob> needed)
             throws InterruptedException {
         List<PlannedJob> jobs = new ArrayList<>();
         while (jobs.size() < count && !pending.isEmpty()) {
@@ -107,21 +107,22 @@ final class SplitTraces {
                 targetsOf(job).forEach(compared::add);
             }
         }
-        Map<Object, PlaceShare> fresh = new LinkedHashMap<>();
-        Map<Set<Object>, List<PlaceShare>> atEdges = new LinkedHashMap<>();
+        Map<Object, SourceFragments> fresh = new LinkedHashMap<>();
+        Map<Set<Object>, List<SourceFragments>> atEdges = new LinkedHashMap<>();
         session.runInOrder(
                 jobs,
                 (job, result) -> {
-                    List<PlaceShare> places = placesOf(job);
+                    List<SourceFragments> sources = sourcesOf(job);
                     List<TraceIds> traces = ((Answer.Ids) result.answer()).byPlace();
-                    List<PlaceShare> shares =
+                    List<SourceFragments> shares =
                             IntStream.range(0, traces.size())
-                                    .mapToObj(i -> places.get(i).with(traces.get(i)))
+                                    .mapToObj(i -> sources.get(i).with(traces.get(i)))
                                     .filter(share -> !share.traces().isEmpty())
                                     .toList();
                     add(shares, fresh);
-                    Set<Object> keys = Set.copyOf(Lists.transform(places, PlaceShare::key));
-                    List<PlaceShare> edge = atEdges.computeIfAbsent(keys, _ -> new ArrayList<>());
+                    Set<Object> keys = Set.copyOf(Lists.transform(sources, SourceFragments::key));
+                    List<SourceFragments> edge =
+                            atEdges.computeIfAbsent(keys, _ -> new ArrayList<>());
                     shares.stream().filter(one -> !compared.contains(one.key())).forEach(edge::add);
                 });
         for (var edge : atEdges.entrySet()) {
@@ -132,31 +133,31 @@ final class SplitTraces {
         return fresh.values();
     }
 
-    private void add(List<PlaceShare> shares, Map<Object, PlaceShare> fresh) {
+    private void add(List<SourceFragments> shares, Map<Object, SourceFragments> fresh) {
         long more = shares.stream().mapToLong(share -> share.traces().size()).sum();
-        if (parts > 0 && more > 0 && parts + more > maxParts(session)) {
-            session.lacks(Task.FindSplit.tooMany(maxParts(session)));
+        if (fragments > 0 && more > 0 && fragments + more > maxFragments(session)) {
+            session.lacks(Task.FindSplit.tooMany(maxFragments(session)));
             return;
         }
-        session.holdPlan(PART_BYTES * (parts + more));
-        for (PlaceShare share : shares) {
+        session.holdPlan(FRAGMENT_BYTES * (fragments + more));
+        for (SourceFragments share : shares) {
             Object key = share.key();
             TraceIds known = tracesOf(key);
-            PlaceShare added = share.with(share.traces().filter(id -> !known.contains(id)));
+            SourceFragments added = share.with(share.traces().filter(id -> !known.contains(id)));
             if (!added.traces().isEmpty()) {
                 found.merge(key, added, SplitTraces::union);
                 fresh.merge(key, added, SplitTraces::union);
-                parts += added.traces().size();
+                fragments += added.traces().size();
             }
         }
     }
 
-    private static PlaceShare union(PlaceShare a, PlaceShare b) {
+    private static SourceFragments union(SourceFragments a, SourceFragments b) {
         return a.with(a.traces().union(b.traces()));
     }
 
-    private TraceIds tracesOf(Object place) {
-        return found.containsKey(place) ? found.get(place).traces() : TraceIds.NONE;
+    private TraceIds tracesOf(Object source) {
+        return found.containsKey(source) ? found.get(source).traces() : TraceIds.NONE;
     }
 
     /** The jobs that judge the traces found so far. */
@@ -165,9 +166,9 @@ final class SplitTraces {
     }
 
     /** The jobs that judge the parts in some blocks as if each were a whole trace. */
-    List<PlannedJob> partsIn(Predicate<BlockMeta> blocks) {
+    List<PlannedJob> fragmentsIn(Predicate<BlockMeta> blocks) {
         return found.values().stream()
-                .filter(share -> share.place().block().filter(blocks).isPresent())
+                .filter(share -> share.source().block().filter(blocks).isPresent())
                 .flatMap(share -> JoinPlanner.plan(task, List.of(share)).stream())
                 .toList();
     }
@@ -190,18 +191,19 @@ final class SplitTraces {
     private Stream<Object> keysOf(PlannedJob scan) {
         TenantId tenant = scan.job().tenant();
         if (!(scan.job().scope() instanceof Scope.Partitions all)) {
-            return scan.byBlock().stream().map(one -> PlaceShare.keyOf(tenant, one.job().scope()));
+            return scan.byBlock().stream()
+                    .map(one -> SourceFragments.keyOf(tenant, one.job().scope()));
         }
         // Partitions that have moved are several places.
         return Stream.concat(
                         found.values().stream(),
-                        pending.stream().flatMap(job -> placesOf(job).stream()))
+                        pending.stream().flatMap(job -> sourcesOf(job).stream()))
                 .filter(
                         share ->
                                 share.tenant().equals(tenant)
-                                        && share.place() instanceof Scope.Partitions some
+                                        && share.source() instanceof Scope.Partitions some
                                         && all.numbers().containsAll(some.numbers()))
-                .map(PlaceShare::key)
+                .map(SourceFragments::key)
                 .distinct();
     }
 }

@@ -6,7 +6,7 @@ import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.PlaceShare;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
@@ -51,7 +51,7 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
 
     /** The places that a job has asked. */
     static TraceShard of(PlannedJob planned) {
-        return new TraceShard(planned.job().tenant(), planned.job().scope(), planned.place());
+        return new TraceShard(planned.job().tenant(), planned.job().scope(), planned.source());
     }
 
     PlannedJob job(Task.OfTraces<?> task) {
@@ -59,17 +59,17 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
     }
 
     /** Those that are, or are going to be, a block. Partitions may have spans of any time. */
-    Stream<PlaceShare> placesOf(UUID block) {
+    Stream<SourceFragments> placesOf(UUID block) {
         if (!(scope instanceof Scope.Places places)) {
             Bounds anyTime = new Bounds(0, Long.MAX_VALUE);
-            return Stream.of(new PlaceShare(tenant, scope, anyTime, TraceIds.NONE));
+            return Stream.of(new SourceFragments(tenant, scope, anyTime, TraceIds.NONE));
         }
         return Stream.concat(
                 places.recent().stream()
                         .filter(part -> part.blockId().equals(block))
-                        .map(part -> PlaceShare.of(tenant, part)),
+                        .map(part -> SourceFragments.of(tenant, part)),
                 places.blocks().stream()
                         .filter(meta -> meta.blockId().equals(block))
-                        .map(meta -> PlaceShare.of(tenant, meta)));
+                        .map(meta -> SourceFragments.of(tenant, meta)));
     }
 }

@@ -10,8 +10,8 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
-import io.tempo.core.split.Place;
-import io.tempo.querier.job.PlaceShare;
+import io.tempo.core.split.FragmentSource;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TracePlace;
@@ -42,7 +42,7 @@ final class WholeTraces {
      * Parts of a trace are looked for in blocks that end or begin no further than this from what is
      * known of it.
      */
-    private static final long REACH_NANOS = Place.REACH.toNanos();
+    private static final long REACH_NANOS = FragmentSource.REACH.toNanos();
 
     /** Traces that are looked for at a time. */
     private static final int BATCH = 64;
@@ -79,26 +79,26 @@ final class WholeTraces {
                         .sorted(TraceOrder.NEWEST.comparator())
                         .toList();
         Map<TraceId, List<TraceMatch>> whole = new HashMap<>();
-        Map<PlaceShare, TraceIds> byPlace = new LinkedHashMap<>();
+        Map<SourceFragments, TraceIds> byPlace = new LinkedHashMap<>();
         for (int from = 0; from < matches.size(); ) {
             List<TraceMatch> some = batch(matches.subList(from, matches.size()));
             from += some.size();
             List<Sources> near = near(some);
-            Map<PlaceShare, List<TraceId>> ofBatch = new LinkedHashMap<>();
+            Map<SourceFragments, List<TraceId>> ofBatch = new LinkedHashMap<>();
             for (var trace : split(some, near).entrySet()) {
-                Set<PlaceShare> places = trace.getValue();
+                Set<SourceFragments> places = trace.getValue();
                 if (places.size() > 1 || !joinsRecent) {
                     whole.put(trace.getKey(), new ArrayList<>());
-                    for (PlaceShare place : places) {
+                    for (SourceFragments place : places) {
                         ofBatch.computeIfAbsent(place, _ -> new ArrayList<>()).add(trace.getKey());
                     }
                 }
             }
-            for (PlaceShare share : withChains(ofBatch, near)) {
+            for (SourceFragments share : withChains(ofBatch, near)) {
                 byPlace.merge(share.with(TraceIds.NONE), share.traces(), (a, b) -> a.union(b));
             }
         }
-        List<PlaceShare> shares = new ArrayList<>();
+        List<SourceFragments> shares = new ArrayList<>();
         byPlace.forEach((place, ids) -> shares.add(place.with(ids)));
         SearchTask all = task.after(Optional.empty(), whole.size());
         session.runInOrder(
@@ -128,7 +128,7 @@ final class WholeTraces {
     }
 
     /** The places of those traces that have more than one part. */
-    private Map<TraceId, Set<PlaceShare>> split(List<TraceMatch> matches, List<Sources> near)
+    private Map<TraceId, Set<SourceFragments>> split(List<TraceMatch> matches, List<Sources> near)
             throws InterruptedException {
         List<TraceId> ids = matches.stream().map(TraceMatch::traceId).toList();
         List<Sources> left = task.usesIndex() && mayBeSplit(near) ? narrowed(ids, near) : near;
@@ -163,9 +163,9 @@ final class WholeTraces {
     }
 
     /** Asks places for traces; leaves out those of which they have fewer parts than wanted. */
-    private Map<TraceId, Set<PlaceShare>> placesOf(
+    private Map<TraceId, Set<SourceFragments>> placesOf(
             List<TraceId> ids, List<Sources> asked, int leastParts) throws InterruptedException {
-        Map<TraceId, Set<PlaceShare>> places = new LinkedHashMap<>();
+        Map<TraceId, Set<SourceFragments>> places = new LinkedHashMap<>();
         // Several parts that a live-store has may be going to be one block.
         Multiset<TraceId> parts = HashMultiset.create();
         Task.FindTraces find = new Task.FindTraces(ids);
@@ -184,23 +184,23 @@ final class WholeTraces {
     }
 
     /** The parts that were found in the near places, and those that follow from them. */
-    private List<PlaceShare> withChains(Map<PlaceShare, List<TraceId>> found, List<Sources> near)
+    private List<SourceFragments> withChains(Map<SourceFragments, List<TraceId>> found, List<Sources> near)
             throws InterruptedException {
-        List<PlaceShare> parts = new ArrayList<>();
+        List<SourceFragments> parts = new ArrayList<>();
         found.forEach((place, ids) -> parts.add(place.with(TraceIds.of(ids))));
         Set<Object> searched = new HashSet<>();
         near.forEach(some -> some.blocks().forEach(block -> searched.add(placeOf(block).key())));
         parts.forEach(part -> searched.add(part.key()));
         // The times of a live-store's spans are not known here.
-        List<PlaceShare> timed =
-                parts.stream().filter(part -> part.place().partitionCount() == 0).toList();
-        Stream<PlaceShare> blocks = session.blocks().stream().map(WholeTraces::placeOf);
+        List<SourceFragments> timed =
+                parts.stream().filter(part -> part.source().partitionCount() == 0).toList();
+        Stream<SourceFragments> blocks = session.blocks().stream().map(WholeTraces::placeOf);
         parts.addAll(ChainLookup.follow(session, timed, blocks, searched));
         return parts;
     }
 
-    private static PlaceShare placeOf(BlockMeta block) {
-        return PlaceShare.of(new TenantId(block.tenantId()), block);
+    private static SourceFragments placeOf(BlockMeta block) {
+        return SourceFragments.of(new TenantId(block.tenantId()), block);
     }
 
     /** A live-store may have any number of parts of a trace, each other place one. */
@@ -247,8 +247,8 @@ final class WholeTraces {
     }
 
     private static boolean isNear(BlockMeta block, List<Bounds> times) {
-        Bounds own = Place.timesOf(block);
-        return times.stream().anyMatch(some -> Place.areNear(own, some));
+        Bounds own = FragmentSource.timesOf(block);
+        return times.stream().anyMatch(some -> FragmentSource.areNear(own, some));
     }
 
     private boolean isCovered(BlockMeta block) {
@@ -257,6 +257,6 @@ final class WholeTraces {
         }
         long from = task.order() == TraceOrder.NEWEST ? earlier.get().startNanos() : 0;
         Bounds covered = new Bounds(Math.max(from, task.startNanos()), task.endNanos());
-        return Place.areNear(Place.timesOf(block), covered);
+        return FragmentSource.areNear(FragmentSource.timesOf(block), covered);
     }
 }

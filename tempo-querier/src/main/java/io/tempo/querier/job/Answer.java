@@ -10,7 +10,7 @@ import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
 import io.tempo.core.traceql.metrics.PartialSeries;
-import io.tempo.querier.count.RowsAnswer;
+import io.tempo.querier.diagnosis.count.RowsResult;
 
 import java.util.List;
 import java.util.Map;
@@ -74,7 +74,7 @@ public sealed interface Answer {
     }
 
     /** What a page has asked of rows. */
-    record Rows(RowsAnswer rows) implements Answer {
+    record Rows(RowsResult rows) implements Answer {
         @Override
         public long memoryBytes() {
             return rows.memoryBytes();

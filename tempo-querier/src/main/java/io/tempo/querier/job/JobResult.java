@@ -3,7 +3,7 @@ package io.tempo.querier.job;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceIds;
-import io.tempo.querier.count.RowsAnswer;
+import io.tempo.querier.diagnosis.count.RowsResult;
 
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +37,7 @@ public record JobResult(
                 switch (job.task()) {
                     case Task.OfTables<?> task -> task.begin(control, () -> TraceIds.NONE).answer();
                     case Task.OfParts<?> task -> task.nothing();
-                    case RowsTask task -> new Answer.Rows(new RowsAnswer.Builder().build());
+                    case RowsTask task -> new Answer.Rows(new RowsResult.Builder().build());
                     case Task.FindTraces task -> new Answer.Places(List.of());
                     case Task.ReadTrace task ->
                             new Answer.Spans(

@@ -10,28 +10,28 @@ import java.util.stream.IntStream;
 /**
  * A job, and what its query has to know of it.
  *
- * @param place the block, or the block that live data is going to be
+ * @param source the block, or the block that live data is going to be
  * @param startNanos no span of it starts earlier; unix time
  * @param endNanos no trace of it starts later
  */
-public record PlannedJob(Job job, String place, long startNanos, long endNanos) {
+public record PlannedJob(Job job, String source, long startNanos, long endNanos) {
 
     /** Sorting is stable, so the row groups of a block keep their order. */
     public static final Comparator<PlannedJob> NEWEST_FIRST =
             Comparator.comparingLong(PlannedJob::endNanos)
                     .reversed()
-                    .thenComparing(PlannedJob::place);
+                    .thenComparing(PlannedJob::source);
 
     /** A job on a place of which nobody knows which times it has: it comes first. */
-    public static PlannedJob ofAnyTime(Job job, String place) {
-        return new PlannedJob(job, place, Long.MIN_VALUE, Long.MAX_VALUE);
+    public static PlannedJob ofAnyTime(Job job, String source) {
+        return new PlannedJob(job, source, Long.MIN_VALUE, Long.MAX_VALUE);
     }
 
     /** A job on row groups of one block. */
     public static PlannedJob of(Job job) {
         BlockMeta meta = job.scope().block().orElseThrow();
-        String place = meta.blockId().toString();
-        return new PlannedJob(job, place, meta.startNanos(), meta.startsByNanos());
+        String source = meta.blockId().toString();
+        return new PlannedJob(job, source, meta.startNanos(), meta.startsByNanos());
     }
 
     /** A job on partitions of the span log. */
@@ -67,21 +67,21 @@ public record PlannedJob(Job job, String place, long startNanos, long endNanos) 
     /** Another task on the same data. */
     public PlannedJob with(Task<?> task) {
         Job other = new Job(job.tenant(), task, job.scope(), job.subset());
-        return new PlannedJob(other, place, startNanos, endNanos);
+        return new PlannedJob(other, source, startNanos, endNanos);
     }
 
     /** The same job on some of its traces. */
     public PlannedJob with(TraceSubset subset) {
         Job some = new Job(job.tenant(), job.task(), job.scope(), subset);
-        return new PlannedJob(some, place, startNanos, endNanos);
+        return new PlannedJob(some, source, startNanos, endNanos);
     }
 
     /**
      * A job for each of the blocks that share this one, which have one row group each; or itself.
      */
     public List<PlannedJob> byBlock() {
-        return job.scope() instanceof Scope.Places places
-                ? places.blocks().stream().map(this::alone).toList()
+        return job.scope() instanceof Scope.Places sources
+                ? sources.blocks().stream().map(this::alone).toList()
                 : List.of(this);
     }
 

@@ -27,14 +27,14 @@ public sealed interface Scope {
             case StoredBlock stored -> false;
             case Partitions partitions -> false;
             case Places places -> !places.recent().isEmpty();
-            case Shares all -> all.shares().stream().anyMatch(share -> share.place().isOfView());
+            case Shares all -> all.shares().stream().anyMatch(share -> share.source().isOfView());
         };
     }
 
     /** Whether all of it is blocks in object storage, which never change. */
     default boolean isStored() {
         if (this instanceof Shares all) {
-            return all.shares().stream().allMatch(share -> share.place().isStored());
+            return all.shares().stream().allMatch(share -> share.source().isStored());
         }
         return this instanceof StoredBlock || this instanceof Places && !isOfView();
     }
@@ -142,7 +142,7 @@ public sealed interface Scope {
     }
 
     /** Places that are read together, to find their split traces or to join these. */
-    record Shares(List<PlaceShare> shares) implements Scope {
+    record Shares(List<SourceFragments> shares) implements Scope {
 
         /** As they are named in reports. */
         public static final String NAME = "split traces";
@@ -153,7 +153,7 @@ public sealed interface Scope {
 
         /** Whether there is nothing to join. */
         public boolean isOneBlock() {
-            return shares.size() == 1 && shares.getFirst().place().block().isPresent();
+            return shares.size() == 1 && shares.getFirst().source().block().isPresent();
         }
     }
 }

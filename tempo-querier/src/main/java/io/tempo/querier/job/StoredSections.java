@@ -108,8 +108,8 @@ public final class StoredSections {
      * The query has just asked these partitions. If a stored section is read all the same, its
      * traces are taken for split ones, whose repeated spans count once.
      */
-    private static PlaceShare named(PlaceShare share) {
-        Scope place = withHeld(share.place(), StoredBlocks.NONE);
-        return new PlaceShare(share.tenant(), place, share.times(), share.traces());
+    private static SourceFragments named(SourceFragments share) {
+        Scope place = withHeld(share.source(), StoredBlocks.NONE);
+        return new SourceFragments(share.tenant(), place, share.times(), share.traces());
     }
 }

@@ -24,7 +24,7 @@ import io.tempo.core.search.TypedValue;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.PartialSeries;
-import io.tempo.querier.count.RowsAnswer;
+import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
@@ -240,7 +240,7 @@ final class AnswerCodec {
 
     private static Answer.Rows rows(ByteString bytes) {
         try {
-            return new Answer.Rows(RowsAnswer.fromBytes(bytes.asReadOnlyByteBuffer()));
+            return new Answer.Rows(RowsResult.fromBytes(bytes.asReadOnlyByteBuffer()));
         } catch (IOException e) {
             throw new IllegalArgumentException("rows that cannot be read: " + e.getMessage(), e);
         }

@@ -25,7 +25,7 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.SeriesEncoding;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.count.RowsQuestion;
+import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.Positions;
 import io.tempo.querier.job.RowsTask;
@@ -158,7 +158,7 @@ final class JobCodec {
 
     private static RowsTask rows(ByteString bytes) {
         try {
-            return new RowsTask(RowsQuestion.fromBytes(bytes.asReadOnlyByteBuffer()));
+            return new RowsTask(RowsQuery.fromBytes(bytes.asReadOnlyByteBuffer()));
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }

@@ -12,9 +12,9 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.PlaceShare;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
 
@@ -50,12 +50,12 @@ final class SplitCodec {
             case Task.OfTables<?> _, Task.OfTraces<?> _, RowsTask _ -> {}
         }
         if (job.scope() instanceof Scope.Shares all) {
-            for (PlaceShare share : all.shares()) {
-                JobMessage.Builder place =
+            for (SourceFragments share : all.shares()) {
+                JobMessage.Builder source =
                         JobMessage.newBuilder().setTenant(share.tenant().value());
-                JobCodec.encode(share.place(), place, message);
+                JobCodec.encode(share.source(), source, message);
                 split.addSharesBuilder()
-                        .setPlace(place)
+                        .setPlace(source)
                         .setTimes(window(share.times()))
                         .setTraces(bytes(share.traces()));
             }
@@ -76,7 +76,7 @@ final class SplitCodec {
                     case READ_RECENT -> new Task.ReadRecent(ids(split.getReadRecent()));
                     case TASK_NOT_SET -> plain.task();
                 };
-        List<PlaceShare> shares =
+        List<SourceFragments> shares =
                 split.getSharesList().stream().map(share -> decode(share, message)).toList();
         return new Job(
                 plain.tenant(),
@@ -85,14 +85,14 @@ final class SplitCodec {
                 new TraceSubset(ids(split.getWithout()), split.getJoinsRecent()));
     }
 
-    private static PlaceShare decode(SplitMessage.Share share, JobMessage job) {
-        JobMessage place =
+    private static SourceFragments decode(SplitMessage.Share share, JobMessage job) {
+        JobMessage source =
                 share.getPlace().toBuilder()
                         .addAllDedicatedColumns(job.getDedicatedColumnsList())
                         .build();
-        return new PlaceShare(
-                new TenantId(place.getTenant()),
-                JobCodec.scope(place),
+        return new SourceFragments(
+                new TenantId(source.getTenant()),
+                JobCodec.scope(source),
                 AnswerCodec.bounds(share.getTimes()),
                 ids(share.getTraces()));
     }

@@ -8,6 +8,11 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.requests.RequestReport;
+import io.tempo.querier.diagnosis.requests.Requests;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -46,7 +51,7 @@ class LargeRangeTest {
     }
 
     private static SpanSource sampled() {
-        return SOURCE.within(new TraceSource.Limits(15_000, 10_000, 2_000));
+        return SOURCE.within(new DiagnosisSession.Limits(15_000, 10_000, 2_000));
     }
 
     @Test
@@ -90,7 +95,7 @@ class LargeRangeTest {
         Selection related = ALL.withQuery("{ span.plan = `gold` } >> { name = `check` }");
 
         RequestReport requests =
-                SOURCE.within(new TraceSource.Limits(Long.MAX_VALUE, 500, 2_000))
+                SOURCE.within(new DiagnosisSession.Limits(Long.MAX_VALUE, 500, 2_000))
                         .ask(traces -> Requests.count(traces, related, 10));
 
         assertThat(requests.estimated()).contains("requests");

@@ -13,6 +13,10 @@ import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status.StatusCode;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.requests.Requests;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,7 +96,7 @@ class LoggedExceptionsTest {
                 new SpanSource()
                         .add(1000, REQUESTS, root)
                         .inBlocks(LoggedExceptionsTest::apart)
-                        .within(new TraceSource.Limits(1_000_000, 100, 0));
+                        .within(new DiagnosisSession.Limits(1_000_000, 100, 0));
 
         assertThat(onlyGroup(source, expected).estimated()).isTrue();
     }

@@ -11,7 +11,10 @@ import com.google.common.collect.Multiset;
 
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.diagnosis.SpanSource.Call;
-import io.tempo.querier.map.ServiceMap;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.map.ServiceMap;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;

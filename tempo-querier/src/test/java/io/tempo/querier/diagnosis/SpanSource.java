@@ -9,10 +9,13 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.changes.Changes;
+import io.tempo.querier.diagnosis.map.MapBuilder;
+import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.TraceColumns;
-import io.tempo.querier.map.MapBuilder;
-import io.tempo.querier.map.ServiceMap;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -23,10 +26,10 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /** Traces that a test describes, in blocks behind a query-frontend. */
-final class SpanSource {
+public final class SpanSource {
 
     /** In seconds. */
-    static final long PRESENT = 100_000;
+    public static final long PRESENT = 100_000;
 
     private static final String VERSION = "service.version";
     private static final long SECOND = 1_000_000_000;
@@ -35,7 +38,7 @@ final class SpanSource {
     private long ids;
     private Random randomIds;
     private IndexKit kit;
-    private TraceSource.Limits limits = TraceSource.Limits.DEFAULT;
+    private DiagnosisSession.Limits limits = DiagnosisSession.Limits.DEFAULT;
 
     /** The block of each span, by any number; null for one block without an index. */
     private ToLongFunction<ResourceSpans> blockOf;
@@ -44,7 +47,7 @@ final class SpanSource {
      * A span whose children run one after the other, after its self time. A service may be written
      * as namespace/name.
      */
-    record Call(
+    public record Call(
             String service,
             String name,
             SpanKind kind,
@@ -53,7 +56,7 @@ final class SpanSource {
             List<Call> children,
             Consumer<Span.Builder> change) {
 
-        static Call server(String service, double selfMillis, Call... children) {
+        public static Call server(String service, double selfMillis, Call... children) {
             return new Call(
                     service,
                     "serve",
@@ -64,7 +67,7 @@ final class SpanSource {
                     _ -> {});
         }
 
-        static Call client(String service, double selfMillis, Call... server) {
+        public static Call client(String service, double selfMillis, Call... server) {
             return new Call(
                     service,
                     "GET",
@@ -75,20 +78,20 @@ final class SpanSource {
                     _ -> {});
         }
 
-        Call named(String other) {
+        public Call named(String other) {
             return new Call(service, other, kind, selfMillis, error, children, change);
         }
 
-        Call failing(String message) {
+        public Call failing(String message) {
             return new Call(service, name, kind, selfMillis, message, children, change);
         }
 
         /** With a change of the finished span, which does not move other spans. */
-        Call with(Consumer<Span.Builder> more) {
+        public Call with(Consumer<Span.Builder> more) {
             return new Call(service, name, kind, selfMillis, error, children, change.andThen(more));
         }
 
-        Call with(String key, String value) {
+        public Call with(String key, String value) {
             return with(
                     span ->
                             span.addAttributesBuilder()
@@ -98,22 +101,22 @@ final class SpanSource {
         }
 
         /** Of a version of its service. */
-        Call inVersion(String version) {
+        public Call inVersion(String version) {
             return with(VERSION, version);
         }
 
-        Call ok() {
+        public Call ok() {
             return with("http.status_code", "200");
         }
 
         /** As one of eight that a sampler has kept. */
-        Call sampled() {
+        public Call sampled() {
             return with(span -> span.setTraceState("ot=th:e"));
         }
     }
 
     /** Adds traces that are spread evenly over the minute from a second on. */
-    SpanSource add(long second, int count, Call root) {
+    public SpanSource add(long second, int count, Call root) {
         kit = null;
         for (int i = 0; i < count; i++) {
             add(
@@ -165,7 +168,7 @@ final class SpanSource {
     }
 
     /** Stores the spans in several blocks with indexes. */
-    SpanSource inBlocks(ToLongFunction<ResourceSpans> numbers) {
+    public SpanSource inBlocks(ToLongFunction<ResourceSpans> numbers) {
         blockOf = numbers;
         kit = null;
         return this;
@@ -178,17 +181,17 @@ final class SpanSource {
     }
 
     /** Makes the pages estimate sooner than they do in a server. */
-    SpanSource within(TraceSource.Limits other) {
+    SpanSource within(DiagnosisSession.Limits other) {
         limits = other;
         return this;
     }
 
     /** A question to the traces. */
-    interface Question<T> {
-        T of(TraceSource source) throws InterruptedException;
+    public interface Question<T> {
+        T of(DiagnosisSession session) throws InterruptedException;
     }
 
-    <T> T ask(Question<T> question) throws IOException, InterruptedException {
+    public <T> T ask(Question<T> question) throws IOException, InterruptedException {
         if (kit == null) {
             kit = new IndexKit();
             for (List<ResourceSpans> block :
@@ -206,13 +209,13 @@ final class SpanSource {
             }
         }
         Instant now = Instant.ofEpochSecond(PRESENT);
-        return kit.page(queries -> question.of(new TraceSource(queries, now, limits, false)));
+        return kit.page(queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
     }
 
     /** How many traces a query finds in the first minutes of the tests. */
-    int count(String query) {
+    public int count(String query) {
         try {
-            return ask(source -> source.search(Selection.of(query, 1000, 1100), 99)).size();
+            return ask(session -> session.search(Selection.of(query, 1000, 1100), 99)).size();
         } catch (IOException | InterruptedException e) {
             throw new AssertionError(e);
         }
@@ -228,9 +231,9 @@ final class SpanSource {
                 });
     }
 
-    static ChangeReport changes(
-            TraceSource source, Selection current, Selection baseline, boolean withAttributes)
+    public static ChangeReport changes(
+            DiagnosisSession session, Selection current, Selection baseline, boolean withAttributes)
             throws InterruptedException {
-        return Changes.between(source, current, baseline).report(withAttributes, false);
+        return Changes.between(session, current, baseline).report(withAttributes, false);
     }
 }

@@ -12,6 +12,10 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.requests.RequestReport;
+import io.tempo.querier.diagnosis.requests.Requests;
 
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;

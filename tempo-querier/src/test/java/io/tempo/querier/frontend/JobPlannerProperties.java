@@ -169,7 +169,7 @@ final class JobPlannerProperties {
                         block(2, 605, 10, 1, 1000),
                         block(3, 905, 10, 1, 1000));
         assertThat(plan(blocks, 100_000_000, 2))
-                .extracting(PlannedJob::place)
+                .extracting(PlannedJob::source)
                 .containsExactly(
                         "2 blocks from " + new UUID(1, 3), "2 blocks from " + new UUID(1, 2));
     }

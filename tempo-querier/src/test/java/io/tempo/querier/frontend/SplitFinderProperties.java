@@ -7,7 +7,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ReadGate;
-import io.tempo.core.split.Place;
+import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.SplitFinder;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.TestBlocks;
@@ -39,19 +39,19 @@ final class SplitFinderProperties {
         IndexKit kit = new IndexKit();
         ColumnCache cache = new ColumnCache(1 << 26);
         BlockStore store = new BlockStore(kit.objects, 1 << 26, 1 << 24, cache);
-        List<Place> all = new ArrayList<>();
-        Map<Place, TraceIds> ids = new HashMap<>();
+        List<FragmentSource> all = new ArrayList<>();
+        Map<FragmentSource, TraceIds> ids = new HashMap<>();
         for (int i = 0; i < 7; i++) {
             TestSpans spans = new TestSpans();
             random.longs(random.nextInt(1, 900), 1, 4000)
                     .distinct()
                     .forEach(trace -> spans.begin(trace, 1, 0).time(CutTraces.START, 1).end());
             SpanColumns columns = spans.columns();
-            Place inMemory = Place.of(new MemoryPart(new UUID(2, i), columns));
+            FragmentSource inMemory = FragmentSource.of(new MemoryPart(new UUID(2, i), columns));
             all.add(
                     i == 0
                             ? inMemory
-                            : Place.of(
+                            : FragmentSource.of(
                                     store,
                                     kit.write(
                                             columns,
@@ -59,11 +59,11 @@ final class SplitFinderProperties {
                                                     kit.spec(BlockVersion.VPARQUET5), 20_000))));
             ids.put(all.getLast(), inMemory.ids(0));
         }
-        Place live = all.getFirst();
+        FragmentSource live = all.getFirst();
         for (int round = 0; round < 30; round++) {
             Collections.shuffle(all, random);
-            List<Place> places = all.subList(0, random.nextInt(2, 6));
-            List<Place> targets = places.subList(0, random.nextInt(1, places.size() + 1));
+            List<FragmentSource> places = all.subList(0, random.nextInt(2, 6));
+            List<FragmentSource> targets = places.subList(0, random.nextInt(1, places.size() + 1));
             List<TraceIds> expected =
                     places.stream()
                             .map(
@@ -106,12 +106,12 @@ final class SplitFinderProperties {
         }
         IndexKit kit = new IndexKit();
         BlockStore store = new BlockStore(kit.objects, 1 << 26, 1 << 24, new ColumnCache(1 << 26));
-        List<Place> places = new ArrayList<>();
+        List<FragmentSource> places = new ArrayList<>();
         for (int block = 0; block < 40; block++) {
-            places.add(Place.of(store, kit.write(spans.columns())));
+            places.add(FragmentSource.of(store, kit.write(spans.columns())));
         }
 
-        assertThat(SplitFinder.find(places, 40, 20_000, ReadGate.OPEN, () -> false).byPlace())
+        assertThat(SplitFinder.find(places, 40, 20_000, ReadGate.OPEN, () -> false).bySource())
                 .extracting(TraceIds::size)
                 .containsOnly(500);
         assertThat(SplitFinder.find(places, 40, 19_999, ReadGate.OPEN, () -> false).isCut())
@@ -119,8 +119,9 @@ final class SplitFinderProperties {
         assertThat(find(places.subList(38, 40), 1)).extracting(TraceIds::size).containsOnly(500);
     }
 
-    private static List<TraceIds> find(List<Place> places, int targets) throws IOException {
+    private static List<TraceIds> find(List<FragmentSource> places, int targets)
+            throws IOException {
         return SplitFinder.find(places, targets, Long.MAX_VALUE, ReadGate.OPEN, () -> false)
-                .byPlace();
+                .bySource();
     }
 }

@@ -4,7 +4,7 @@ import com.google.common.io.Closer;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.index.excerpt.ExcerptPart;
+import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexPart;
@@ -56,7 +56,7 @@ final class IndexParts {
     /** Writes the index of a block; returns its size. Reads one row group at a time. */
     static long writeBlock(
             BlockReader block,
-            Optional<ExcerptPart> excerpts,
+            Optional<TraceCopiesPart> copyFiles,
             OutputStream out,
             long memoryBytes,
             BooleanSupplier cancelled)
@@ -70,7 +70,7 @@ final class IndexParts {
         }
         // Two parts have large builders.
         List<IndexPart.Builder> builders =
-                Stream.concat(ALL.stream(), excerpts.stream())
+                Stream.concat(ALL.stream(), copyFiles.stream())
                         .map(part -> part.builder(block, memoryBytes / 2))
                         .toList();
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.SpooledSource;
-import io.tempo.core.index.excerpt.ExcerptPart;
+import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.index.file.DamagedIndexException;
 import io.tempo.core.index.file.IndexCache;
 import io.tempo.core.index.file.IndexFile;
@@ -160,12 +160,12 @@ public final class IndexStore {
     /** Likewise; asks for the block's excerpts only if it is indexed. */
     public void indexNewBlock(
             BlockMeta meta,
-            Supplier<Optional<ExcerptPart>> excerpts,
+            Supplier<Optional<TraceCopiesPart>> copyFiles,
             long memoryBytes,
             BooleanSupplier cancelled) {
         try {
             if (isIndexedEarly(meta)) {
-                writeBlockIndex(meta, excerpts.get(), memoryBytes, cancelled);
+                writeBlockIndex(meta, copyFiles.get(), memoryBytes, cancelled);
             }
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             if (!Thread.currentThread().isInterrupted()) {
@@ -193,7 +193,7 @@ public final class IndexStore {
     /** Likewise, possibly with excerpts. */
     public IndexEntry writeBlockIndex(
             BlockMeta meta,
-            Optional<ExcerptPart> excerpts,
+            Optional<TraceCopiesPart> copyFiles,
             long memoryBytes,
             BooleanSupplier cancelled)
             throws IOException {
@@ -202,7 +202,8 @@ public final class IndexStore {
                 ObjectOutput out = objects.create(key)) {
             // A cache of its own, so that indexing does not evict what queries need.
             BlockReader block = BlockReader.open(meta, source, new ColumnCache(memoryBytes / 4));
-            long size = IndexParts.writeBlock(block, excerpts, out, memoryBytes * 3 / 4, cancelled);
+            long size =
+                    IndexParts.writeBlock(block, copyFiles, out, memoryBytes * 3 / 4, cancelled);
             commit(out, cancelled);
             cache.forget(Set.of(key));
             return new IndexEntry(key, size, List.of(meta.blockId()));

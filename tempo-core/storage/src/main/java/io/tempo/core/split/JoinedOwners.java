@@ -23,7 +23,7 @@ final class JoinedOwners {
     /** The position of an owner that is not in the join. */
     static final int ABSENT = -1;
 
-    private final List<TraceTable> parts;
+    private final List<TraceTable> fragments;
 
     /** For each table, the position in the join of each of its owners. */
     final int[][] positions;
@@ -31,21 +31,21 @@ final class JoinedOwners {
     /** The first owner of each parent, and one more. */
     final int[] starts;
 
-    private JoinedOwners(List<TraceTable> parts, int[][] positions, int[] starts) {
-        this.parts = parts;
+    private JoinedOwners(List<TraceTable> fragments, int[][] positions, int[] starts) {
+        this.fragments = fragments;
         this.positions = positions;
         this.starts = starts;
     }
 
     /** The owners of one table after those of the other. */
-    static JoinedOwners appended(List<TraceTable> parts, ToIntFunction<TraceTable> count) {
-        int[][] positions = new int[parts.size()][];
-        int[] starts = new int[parts.size() + 1];
-        for (int p = 0; p < parts.size(); p++) {
-            starts[p + 1] = starts[p] + count.applyAsInt(parts.get(p));
+    static JoinedOwners appended(List<TraceTable> fragments, ToIntFunction<TraceTable> count) {
+        int[][] positions = new int[fragments.size()][];
+        int[] starts = new int[fragments.size() + 1];
+        for (int p = 0; p < fragments.size(); p++) {
+            starts[p + 1] = starts[p] + count.applyAsInt(fragments.get(p));
             positions[p] = IntStream.range(starts[p], starts[p + 1]).toArray();
         }
-        return new JoinedOwners(parts, positions, starts);
+        return new JoinedOwners(fragments, positions, starts);
     }
 
     /**
@@ -55,13 +55,13 @@ final class JoinedOwners {
      * @param firstChild of each parent of a table, and one more
      */
     static JoinedOwners below(
-            List<TraceTable> parts,
+            List<TraceTable> fragments,
             int[][] parents,
             int parentCount,
             Function<TraceTable, int[]> firstChild) {
         int[] starts = new int[parentCount + 1];
-        for (int p = 0; p < parts.size(); p++) {
-            int[] first = firstChild.apply(parts.get(p));
+        for (int p = 0; p < fragments.size(); p++) {
+            int[] first = firstChild.apply(fragments.get(p));
             for (int i = 0; i < parents[p].length; i++) {
                 if (parents[p][i] != ABSENT) {
                     starts[parents[p][i] + 1] += first[i + 1] - first[i];
@@ -72,9 +72,9 @@ final class JoinedOwners {
             starts[parent + 1] += starts[parent];
         }
         int[] next = starts.clone();
-        int[][] positions = new int[parts.size()][];
-        for (int p = 0; p < parts.size(); p++) {
-            int[] first = firstChild.apply(parts.get(p));
+        int[][] positions = new int[fragments.size()][];
+        for (int p = 0; p < fragments.size(); p++) {
+            int[] first = firstChild.apply(fragments.get(p));
             positions[p] = new int[first[parents[p].length]];
             for (int i = 0; i < parents[p].length; i++) {
                 for (int child = first[i]; child < first[i + 1]; child++) {
@@ -82,7 +82,7 @@ final class JoinedOwners {
                 }
             }
         }
-        return new JoinedOwners(parts, positions, starts);
+        return new JoinedOwners(fragments, positions, starts);
     }
 
     /** The same without the owners at some positions. */
@@ -99,7 +99,7 @@ final class JoinedOwners {
                                 .map(owner -> dropped.get(owner) ? ABSENT : moved[owner])
                                 .toArray());
         return new JoinedOwners(
-                parts, kept, Arrays.stream(starts).map(owner -> moved[owner]).toArray());
+                fragments, kept, Arrays.stream(starts).map(owner -> moved[owner]).toArray());
     }
 
     int count() {
@@ -108,8 +108,8 @@ final class JoinedOwners {
 
     long[] numbers(NumberField field) {
         long[] joined = new long[count()];
-        for (int p = 0; p < parts.size(); p++) {
-            long[] column = parts.get(p).numbers(field);
+        for (int p = 0; p < fragments.size(); p++) {
+            long[] column = fragments.get(p).numbers(field);
             int[] to = positions[p];
             for (int i = 0; i < to.length; i++) {
                 if (to[i] != ABSENT) {
@@ -121,10 +121,10 @@ final class JoinedOwners {
     }
 
     /** Joins a column whose values are other owners. */
-    int[] references(Function<TraceTable, int[]> ofPart, JoinedOwners others) {
+    int[] references(Function<TraceTable, int[]> ofFragment, JoinedOwners others) {
         int[] joined = new int[count()];
-        for (int p = 0; p < parts.size(); p++) {
-            int[] column = ofPart.apply(parts.get(p));
+        for (int p = 0; p < fragments.size(); p++) {
+            int[] column = ofFragment.apply(fragments.get(p));
             int[] to = positions[p];
             for (int i = 0; i < to.length; i++) {
                 if (to[i] != ABSENT) {
@@ -138,8 +138,8 @@ final class JoinedOwners {
     StringColumn strings(StringField field) {
         Values values = new Values();
         int[] joined = new int[count()];
-        for (int p = 0; p < parts.size(); p++) {
-            StringColumn column = parts.get(p).strings(field);
+        for (int p = 0; p < fragments.size(); p++) {
+            StringColumn column = fragments.get(p).strings(field);
             int[] to = positions[p];
             for (int i = 0; i < to.length; i++) {
                 if (to[i] != ABSENT) {
@@ -156,8 +156,8 @@ final class JoinedOwners {
         byte[] types = new byte[count()];
         long[] joined = new long[count()];
         boolean hasAny = false;
-        for (int p = 0; p < parts.size(); p++) {
-            AttributeEntries entries = parts.get(p).attributeEntries(scope, key);
+        for (int p = 0; p < fragments.size(); p++) {
+            AttributeEntries entries = fragments.get(p).attributeEntries(scope, key);
             for (int row = 0; entries != null && row < entries.count(); row++) {
                 int to = positions[p][entries.owners()[row]];
                 if (to != ABSENT) {

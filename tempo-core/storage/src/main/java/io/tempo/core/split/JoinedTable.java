@@ -54,8 +54,8 @@ public final class JoinedTable implements TraceTable {
 
     private static final int STATUS_ERROR = 2;
 
-    private final List<TraceTable> parts;
-    private final PartReads reads;
+    private final List<TraceTable> fragments;
+    private final FragmentReads reads;
     private final boolean keepsRepeats;
     private final TraceIds ids;
 
@@ -75,27 +75,27 @@ public final class JoinedTable implements TraceTable {
     private NestedSets tree;
 
     /** Joins tables whose traces ascend by id. Reads only the ids. */
-    public JoinedTable(List<TraceTable> parts) {
-        this(parts, new PartReads(ReadGate.OPEN));
+    public JoinedTable(List<TraceTable> fragments) {
+        this(fragments, new FragmentReads(ReadGate.OPEN));
     }
 
-    JoinedTable(List<TraceTable> parts, PartReads reads) {
-        this(parts, parts, reads, false);
+    JoinedTable(List<TraceTable> fragments, FragmentReads reads) {
+        this(fragments, fragments, reads, false);
     }
 
     private JoinedTable(
-            List<TraceTable> parts,
+            List<TraceTable> fragments,
             List<TraceTable> origins,
-            PartReads reads,
+            FragmentReads reads,
             boolean keepsRepeats) {
         this.reads = reads;
-        this.parts = parts;
+        this.fragments = fragments;
         this.origins = origins;
         this.keepsRepeats = keepsRepeats;
-        List<TraceIds> ofParts = parts.stream().map(JoinedTable::idsOf).toList();
-        this.ids = TraceIds.union(ofParts);
+        List<TraceIds> ofFragments = fragments.stream().map(JoinedTable::idsOf).toList();
+        this.ids = TraceIds.union(ofFragments);
         this.traces =
-                ofParts.stream()
+                ofFragments.stream()
                         .map(some -> some.stream().mapToInt(ids::indexOf).toArray())
                         .toArray(int[][]::new);
     }
@@ -122,13 +122,13 @@ public final class JoinedTable implements TraceTable {
      * @param columns what the test reads
      * @param test finds traces of a part's table
      */
-    public JoinedTable whereAnyPart(
+    public JoinedTable whereAnyFragment(
             Collection<TableColumn> columns, Function<TraceTable, BitSet> test) {
-        readPartsAhead(columns);
+        readFragmentsAhead(columns);
         BitSet passed = new BitSet();
-        for (int p = 0; p < parts.size(); p++) {
+        for (int p = 0; p < fragments.size(); p++) {
             int[] here = traces[p];
-            test.apply(parts.get(p)).stream().forEach(trace -> passed.set(here[trace]));
+            test.apply(fragments.get(p)).stream().forEach(trace -> passed.set(here[trace]));
         }
         return where(passed::get);
     }
@@ -136,14 +136,17 @@ public final class JoinedTable implements TraceTable {
     @Override
     public JoinedTable select(int... wanted) {
         List<TraceTable> selected = new ArrayList<>();
-        for (int p = 0; p < parts.size(); p++) {
+        for (int p = 0; p < fragments.size(); p++) {
             int[] here = traces[p];
             int[] rows =
                     IntStream.range(0, here.length)
                             .filter(row -> Arrays.binarySearch(wanted, here[row]) >= 0)
                             .toArray();
             if (rows.length > 0) {
-                selected.add(rows.length == here.length ? parts.get(p) : parts.get(p).select(rows));
+                selected.add(
+                        rows.length == here.length
+                                ? fragments.get(p)
+                                : fragments.get(p).select(rows));
             }
         }
         return new JoinedTable(selected, origins, reads, keepsRepeats);
@@ -211,9 +214,10 @@ public final class JoinedTable implements TraceTable {
             known =
                     switch (scope) {
                         case SPAN -> joinSpans();
-                        case RESOURCE -> JoinedOwners.appended(parts, TraceTable::resourceCount);
+                        case RESOURCE ->
+                                JoinedOwners.appended(fragments, TraceTable::resourceCount);
                         case INSTRUMENTATION ->
-                                JoinedOwners.appended(parts, TraceTable::scopeCount);
+                                JoinedOwners.appended(fragments, TraceTable::scopeCount);
                         case EVENT -> belowSpans(TraceTable::spanEventStart);
                         case LINK -> belowSpans(TraceTable::spanLinkStart);
                     };
@@ -225,14 +229,14 @@ public final class JoinedTable implements TraceTable {
     private JoinedOwners joinSpans() {
         if (keepsRepeats) {
             readAhead(List.of(TableColumn.Derived.STRUCTURE));
-            return JoinedOwners.below(parts, traces, traceCount(), TraceTable::traceSpanStart);
+            return JoinedOwners.below(fragments, traces, traceCount(), TraceTable::traceSpanStart);
         }
-        JoinedTable all = new JoinedTable(parts, origins, reads, true);
+        JoinedTable all = new JoinedTable(fragments, origins, reads, true);
         return all.owners(SPAN).without(RepeatedSpans.in(all));
     }
 
     private JoinedOwners belowSpans(Function<TraceTable, int[]> firstChild) {
-        return JoinedOwners.below(parts, owners(SPAN).positions, spanCount(), firstChild);
+        return JoinedOwners.below(fragments, owners(SPAN).positions, spanCount(), firstChild);
     }
 
     @Override
@@ -262,12 +266,13 @@ public final class JoinedTable implements TraceTable {
     }
 
     private long[] traceStarts() {
-        readPartsAhead(List.of(NumberField.TRACE_START, NumberField.TRACE_DURATION));
+        readFragmentsAhead(List.of(NumberField.TRACE_START, NumberField.TRACE_DURATION));
         long[] starts = new long[traceCount()];
-        for (int p = 0; p < parts.size(); p++) {
-            long[] ofPart = parts.get(p).numbers(NumberField.TRACE_START);
+        for (int p = 0; p < fragments.size(); p++) {
+            long[] ofFragment = fragments.get(p).numbers(NumberField.TRACE_START);
             for (int i = 0; i < traces[p].length; i++) {
-                starts[traces[p][i]] = TraceSummaries.earlierStart(starts[traces[p][i]], ofPart[i]);
+                starts[traces[p][i]] =
+                        TraceSummaries.earlierStart(starts[traces[p][i]], ofFragment[i]);
             }
         }
         return starts;
@@ -276,9 +281,9 @@ public final class JoinedTable implements TraceTable {
     private long[] traceDurations() {
         long[] starts = numbers(NumberField.TRACE_START);
         long[] durations = new long[traceCount()];
-        for (int p = 0; p < parts.size(); p++) {
-            long[] start = parts.get(p).numbers(NumberField.TRACE_START);
-            long[] duration = parts.get(p).numbers(NumberField.TRACE_DURATION);
+        for (int p = 0; p < fragments.size(); p++) {
+            long[] start = fragments.get(p).numbers(NumberField.TRACE_START);
+            long[] duration = fragments.get(p).numbers(NumberField.TRACE_DURATION);
             for (int i = 0; i < traces[p].length; i++) {
                 int trace = traces[p][i];
                 durations[trace] =
@@ -313,13 +318,13 @@ public final class JoinedTable implements TraceTable {
 
     /** Of several roots, the one that came last counts. */
     private StringColumn ofRoots(StringField field) {
-        readPartsAhead(List.of(StringField.TRACE_ROOT_NAME, StringField.TRACE_ROOT_SERVICE));
+        readFragmentsAhead(List.of(StringField.TRACE_ROOT_NAME, StringField.TRACE_ROOT_SERVICE));
         ByteDictionary texts = new ByteDictionary();
         int[] joined = new int[traceCount()];
-        for (int p = 0; p < parts.size(); p++) {
-            StringColumn names = parts.get(p).strings(StringField.TRACE_ROOT_NAME);
-            StringColumn services = parts.get(p).strings(StringField.TRACE_ROOT_SERVICE);
-            StringColumn wanted = parts.get(p).strings(field);
+        for (int p = 0; p < fragments.size(); p++) {
+            StringColumn names = fragments.get(p).strings(StringField.TRACE_ROOT_NAME);
+            StringColumn services = fragments.get(p).strings(StringField.TRACE_ROOT_SERVICE);
+            StringColumn wanted = fragments.get(p).strings(field);
             for (int i = 0; i < traces[p].length; i++) {
                 if (names.strings().length(names.ids()[i]) > 0
                         || services.strings().length(services.ids()[i]) > 0) {
@@ -347,14 +352,14 @@ public final class JoinedTable implements TraceTable {
     @Override
     public Set<String> attributeKeys(AttributeScope scope) {
         Set<String> keys = new LinkedHashSet<>();
-        parts.forEach(part -> keys.addAll(part.attributeKeys(scope)));
+        fragments.forEach(fragment -> keys.addAll(fragment.attributeKeys(scope)));
         return keys;
     }
 
     @Override
     public void releaseAttributes(AttributeScope scope) {
         attributes.remove(scope);
-        parts.forEach(part -> part.releaseAttributes(scope));
+        fragments.forEach(fragment -> fragment.releaseAttributes(scope));
     }
 
     @Override
@@ -380,24 +385,24 @@ public final class JoinedTable implements TraceTable {
 
     @Override
     public long memoryBytes(boolean allAttributes) {
-        return parts.stream().mapToLong(part -> part.memoryBytes(allAttributes)).sum();
+        return fragments.stream().mapToLong(fragment -> fragment.memoryBytes(allAttributes)).sum();
     }
 
     /** As {@link #memoryBytes}, by the true number of spans, which this reads. */
     long measuredBytes(boolean allAttributes) {
-        readPartsAhead(List.of(TableColumn.Derived.STRUCTURE));
-        long spans = parts.stream().mapToLong(TraceTable::spanCount).sum();
+        readFragmentsAhead(List.of(TableColumn.Derived.STRUCTURE));
+        long spans = fragments.stream().mapToLong(TraceTable::spanCount).sum();
         return SPAN_BYTES * spans + memoryBytes(allAttributes);
     }
 
     @Override
     public boolean isRemote() {
-        return parts.stream().anyMatch(TraceTable::isRemote);
+        return fragments.stream().anyMatch(TraceTable::isRemote);
     }
 
     @Override
     public void readAhead(Collection<? extends TableColumn> columns) {
-        readPartsAhead(columns.stream().flatMap(JoinedTable::sourcesOf).toList());
+        readFragmentsAhead(columns.stream().flatMap(JoinedTable::sourcesOf).toList());
     }
 
     /** The columns of the parts from which a joined one is made. */
@@ -419,11 +424,11 @@ public final class JoinedTable implements TraceTable {
         };
     }
 
-    private void readPartsAhead(Collection<TableColumn> columns) {
+    private void readFragmentsAhead(Collection<TableColumn> columns) {
         try {
             reads.round(
-                    parts.stream().filter(TraceTable::isRemote).toList(),
-                    part -> part.readAhead(columns));
+                    fragments.stream().filter(TraceTable::isRemote).toList(),
+                    fragment -> fragment.readAhead(columns));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

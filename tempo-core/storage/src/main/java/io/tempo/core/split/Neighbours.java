@@ -28,16 +28,19 @@ public final class Neighbours {
 
     /** The nearest of some blocks, without those that the block replaces. */
     public static List<BlockMeta> of(BlockMeta block, List<BlockMeta> all) {
-        Bounds times = Place.timesOf(block);
+        Bounds times = FragmentSource.timesOf(block);
         Set<UUID> own = new HashSet<>(block.replaces());
         own.add(block.blockId());
         Iterator<BlockMeta> nearest =
                 all.stream()
                         .filter(other -> !own.contains(other.blockId()))
-                        .filter(other -> Place.areNeighbours(times, Place.timesOf(other)))
+                        .filter(
+                                other ->
+                                        FragmentSource.areNeighbours(
+                                                times, FragmentSource.timesOf(other)))
                         .sorted(
                                 Comparator.comparingDouble(
-                                        other -> gap(times, Place.timesOf(other))))
+                                        other -> gap(times, FragmentSource.timesOf(other))))
                         .limit(MAX_BLOCKS)
                         .iterator();
         List<BlockMeta> neighbours = new ArrayList<>();
@@ -56,18 +59,18 @@ public final class Neighbours {
     /**
      * The traces of a block that have a part in a neighbour which can be read.
      *
-     * @return none if they have more than {@code maxParts} parts
+     * @return none if they have more than {@code maxFragments} parts
      * @throws IOException if the thread is interrupted
      */
     public static TraceIds sharedTraces(
-            BlockStore store, BlockMeta block, List<BlockMeta> neighbours, long maxParts)
+            BlockStore store, BlockMeta block, List<BlockMeta> neighbours, long maxFragments)
             throws IOException {
-        List<Place> places =
+        List<FragmentSource> sources =
                 Stream.concat(Stream.of(block), neighbours.stream())
-                        .map(meta -> Place.of(store, meta))
+                        .map(meta -> FragmentSource.of(store, meta))
                         .toList();
-        return SplitFinder.find(places, 1, maxParts, ReadGate.OPEN, () -> false)
-                .byPlace()
+        return SplitFinder.find(sources, 1, maxFragments, ReadGate.OPEN, () -> false)
+                .bySource()
                 .getFirst();
     }
 }

@@ -55,26 +55,26 @@ public final class SplitFinder {
     private static final int CONCURRENT_READS = 32;
 
     private final List<Side> sides = new ArrayList<>();
-    private final long maxParts;
+    private final long maxFragments;
     private final ReadGate gate;
     private final BooleanSupplier cancelled;
     private final List<Exception> failures = new CopyOnWriteArrayList<>();
-    private long parts;
+    private long fragments;
     private long pairedIds;
     private boolean keepsPairs = true;
 
     /**
      * The split traces.
      *
-     * @param byPlace those of each place, in the order of the places
+     * @param bySource those of each place, in the order of the places
      * @param isCut whether the limit was reached, so that no traces are named
      * @param failures of places that could not be read, whose parts may be missing
      */
-    public record Found(List<TraceIds> byPlace, boolean isCut, List<Exception> failures) {}
+    public record Found(List<TraceIds> bySource, boolean isCut, List<Exception> failures) {}
 
     /** A place, and what is known of it. */
     private static final class Side {
-        final Place place;
+        final FragmentSource source;
         final boolean isTarget;
         int runs;
         int nextRun;
@@ -103,8 +103,8 @@ public final class SplitFinder {
 
         volatile boolean hasFailed;
 
-        Side(Place place, boolean isTarget) {
-            this.place = place;
+        Side(FragmentSource source, boolean isTarget) {
+            this.source = source;
             this.isTarget = isTarget;
         }
 
@@ -130,7 +130,9 @@ public final class SplitFinder {
         }
 
         Optional<BlockMeta> block() {
-            return place instanceof BlockPlace block ? Optional.of(block.meta()) : Optional.empty();
+            return source instanceof BlockFragmentSource block
+                    ? Optional.of(block.meta())
+                    : Optional.empty();
         }
 
         Optional<TraceIds> cachedWith(Side other) {
@@ -147,8 +149,8 @@ public final class SplitFinder {
         }
     }
 
-    private SplitFinder(long maxParts, ReadGate gate, BooleanSupplier cancelled) {
-        this.maxParts = maxParts;
+    private SplitFinder(long maxFragments, ReadGate gate, BooleanSupplier cancelled) {
+        this.maxFragments = maxFragments;
         this.gate = gate;
         this.cancelled = cancelled;
     }
@@ -156,23 +158,23 @@ public final class SplitFinder {
     /**
      * Finds the traces that have a part in one of the first {@code targets} places, and in another.
      *
-     * @param maxParts the search ends when more parts have been found
+     * @param maxFragments the search ends when more parts have been found
      * @param gate is told of waits for reads, and of the memory for the result
      * @throws CancellationException once {@code cancelled} is true
      * @throws IOException if the thread is interrupted
      */
     public static Found find(
-            List<Place> places,
+            List<FragmentSource> sources,
             int targets,
-            long maxParts,
+            long maxFragments,
             ReadGate gate,
             BooleanSupplier cancelled)
             throws IOException {
-        SplitFinder finder = new SplitFinder(maxParts, gate, cancelled);
-        for (int i = 0; i < places.size(); i++) {
-            finder.sides.add(new Side(places.get(i), i < targets));
+        SplitFinder finder = new SplitFinder(maxFragments, gate, cancelled);
+        for (int i = 0; i < sources.size(); i++) {
+            finder.sides.add(new Side(sources.get(i), i < targets));
         }
-        if (places.size() > 1) {
+        if (sources.size() > 1) {
             finder.compare();
         }
         return finder.result();
@@ -182,14 +184,14 @@ public final class SplitFinder {
         read(
                 sides,
                 side -> {
-                    side.runs = side.place.runs();
+                    side.runs = side.source.runs();
                     side.cached =
-                            side.place instanceof BlockPlace block
+                            side.source instanceof BlockFragmentSource block
                                     ? block.shared()
                                     : SharedTraces.UNKNOWN;
                 });
         List<Side> listed = chooseListed();
-        while (parts <= maxParts) {
+        while (fragments <= maxFragments) {
             while (listed.stream().anyMatch(side -> side.needsRuns(1))) {
                 readAhead();
             }
@@ -208,11 +210,11 @@ public final class SplitFinder {
                 sides.stream().filter(side -> side.needsRuns(2)).toList(),
                 side -> {
                     if (side.isListed()) {
-                        readRuns(side, side.place::ids).stream()
+                        readRuns(side, side.source::ids).stream()
                                 .filter(run -> !run.isEmpty())
                                 .forEach(side.ids::add);
                     } else {
-                        side.fingerprints.addAll(readRuns(side, side.place::fingerprints));
+                        side.fingerprints.addAll(readRuns(side, side.source::fingerprints));
                     }
                 });
     }
@@ -340,13 +342,13 @@ public final class SplitFinder {
         side.split = before.union(TraceIds.union(side.unmerged));
         side.unmerged.clear();
         side.unmergedIds = 0;
-        parts += side.split.size() - before.size();
+        fragments += side.split.size() - before.size();
         gate.beforeDecode(side.split.memoryBytes() - before.memoryBytes());
     }
 
     private void keepPair(Side side, Side other, TraceIds traces) {
         pairedIds += traces.size();
-        keepsPairs &= pairedIds <= Math.max(FEW_PAIRED_IDS, MAX_PAIRS_PER_PART * parts);
+        keepsPairs &= pairedIds <= Math.max(FEW_PAIRED_IDS, MAX_PAIRS_PER_PART * fragments);
         if (keepsPairs) {
             side.shared.computeIfAbsent(other, _ -> new ArrayList<>()).add(traces);
             gate.beforeDecode(SET_BYTES + traces.memoryBytes());
@@ -354,11 +356,11 @@ public final class SplitFinder {
     }
 
     private void remember(Side listed) throws IOException {
-        if (listed.place instanceof BlockPlace place) {
+        if (listed.source instanceof BlockFragmentSource source) {
             Map<BlockIdentity, TraceIds> byBlock = new HashMap<>();
             Set<BlockIdentity> compared = new HashSet<>();
             for (Side other : sides) {
-                if (other.rank > listed.rank && other.place instanceof BlockPlace block) {
+                if (other.rank > listed.rank && other.source instanceof BlockFragmentSource block) {
                     compared.add(block.meta().identity());
                     if (listed.shared.containsKey(other)) {
                         byBlock.put(
@@ -366,7 +368,7 @@ public final class SplitFinder {
                     }
                 }
             }
-            place.remember(listed.cached.plus(new SharedTraces(compared, byBlock)));
+            source.remember(listed.cached.plus(new SharedTraces(compared, byBlock)));
         }
     }
 
@@ -394,10 +396,10 @@ public final class SplitFinder {
 
     private Found result() {
         sides.forEach(this::merge);
-        List<TraceIds> byPlace = sides.stream().map(side -> side.split).toList();
-        boolean isCut = parts > maxParts;
+        List<TraceIds> bySource = sides.stream().map(side -> side.split).toList();
+        boolean isCut = fragments > maxFragments;
         return new Found(
-                isCut ? Collections.nCopies(sides.size(), TraceIds.NONE) : byPlace,
+                isCut ? Collections.nCopies(sides.size(), TraceIds.NONE) : bySource,
                 isCut,
                 failures);
     }

@@ -31,7 +31,7 @@ public final class TraceBatches {
     private static final int TIMES_PART = 16;
 
     /** The traces of which a place has a part. */
-    public record Share(PartSource place, TraceIds traces) {}
+    public record Share(FragmentReader source, TraceIds traces) {}
 
     /** Takes the batches, in the order of their ids. */
     public interface Visitor {
@@ -68,16 +68,17 @@ public final class TraceBatches {
         // Parts are joined in the order of their arrival.
         this.shares =
                 shares.stream()
-                        .sorted(Comparator.comparingLong(share -> share.place.times().max()))
+                        .sorted(Comparator.comparingLong(share -> share.source.times().max()))
                         .toList();
         this.maxTraceBytes = maxTraceBytes;
         this.cancelled = cancelled;
     }
 
     /** The shares of places, given the traces of each in the same order. */
-    public static List<Share> shares(List<? extends PartSource> places, List<TraceIds> traces) {
-        return IntStream.range(0, places.size())
-                .mapToObj(i -> new Share(places.get(i), traces.get(i)))
+    public static List<Share> shares(
+            List<? extends FragmentReader> sources, List<TraceIds> traces) {
+        return IntStream.range(0, sources.size())
+                .mapToObj(i -> new Share(sources.get(i), traces.get(i)))
                 .toList();
     }
 
@@ -125,7 +126,7 @@ public final class TraceBatches {
             throw new CancellationException("reading split traces was cancelled");
         }
         boolean isSingle = traces.size() == 1;
-        JoinedTable all = open(traces, new PartReads(visitor.nextBatch())).orElse(null);
+        JoinedTable all = open(traces, new FragmentReads(visitor.nextBatch())).orElse(null);
         if (all == null || (!isSingle && all.memoryBytes(false) / TIMES_PART > MAX_BYTES)) {
             return new Division(traces, areWanted, 2);
         }
@@ -147,8 +148,8 @@ public final class TraceBatches {
         return null;
     }
 
-    private Optional<JoinedTable> open(TraceIds range, PartReads reads) throws IOException {
-        NavigableMap<Integer, PartSource.Fetched> fetched = new ConcurrentSkipListMap<>();
+    private Optional<JoinedTable> open(TraceIds range, FragmentReads reads) throws IOException {
+        NavigableMap<Integer, FragmentReader.Fetched> fetched = new ConcurrentSkipListMap<>();
         reads.round(
                 IntStream.range(0, shares.size()).boxed().toList(),
                 i -> {
@@ -158,17 +159,17 @@ public final class TraceBatches {
                                     .between(range.get(0), range.last())
                                     .intersection(range);
                     if (!ids.isEmpty()) {
-                        fetched.put(i, shares.get(i).place.fetch(ids, reads));
+                        fetched.put(i, shares.get(i).source.fetch(ids, reads));
                     }
                 });
-        List<TraceTable> parts = new ArrayList<>();
+        List<TraceTable> fragments = new ArrayList<>();
         while (!fetched.isEmpty()) {
             Optional<List<TraceTable>> own = fetched.pollFirstEntry().getValue().decode();
             if (own.isEmpty()) {
                 return Optional.empty();
             }
-            parts.addAll(own.get());
+            fragments.addAll(own.get());
         }
-        return Optional.of(new JoinedTable(parts, reads));
+        return Optional.of(new JoinedTable(fragments, reads));
     }
 }

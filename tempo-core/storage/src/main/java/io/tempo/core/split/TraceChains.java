@@ -13,8 +13,9 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /**
- * Says where the other parts of a trace can be: in the places that are {@linkplain Place#areNear
- * near} one with a part, then in those near these, and so on until no part is added.
+ * Says where the other parts of a trace can be: in the places that are {@linkplain
+ * FragmentSource#areNear near} one with a part, then in those near these, and so on until no part
+ * is added.
  *
  * <p>It reads nothing itself. The caller looks up what {@link #next} returns, reports the parts
  * with {@link #add}, and repeats this until {@code next} is empty. Not thread-safe.
@@ -25,7 +26,7 @@ public final class TraceChains<P> {
     private final List<P> candidates;
     private final Function<P, Bounds> times;
     private final BiPredicate<Bounds, Bounds> areNear;
-    private final Map<P, TraceIds> parts = new LinkedHashMap<>();
+    private final Map<P, TraceIds> fragments = new LinkedHashMap<>();
     private final Map<P, TraceIds> unfollowed = new HashMap<>();
     private final Map<P, TraceIds> asked = new HashMap<>();
 
@@ -36,7 +37,7 @@ public final class TraceChains<P> {
      * @param times of a place's spans, in unix nanoseconds
      */
     public TraceChains(Collection<P> candidates, Function<P, Bounds> times) {
-        this(candidates, times, Place::areNear);
+        this(candidates, times, FragmentSource::areNear);
     }
 
     /** Likewise, with another test of two places' times. */
@@ -50,25 +51,25 @@ public final class TraceChains<P> {
     }
 
     /** Notes that a place, which need not be a candidate, has parts of some traces. */
-    public void add(P place, TraceIds traces) {
+    public void add(P source, TraceIds traces) {
         if (!traces.isEmpty()) {
-            parts.merge(place, traces, (a, b) -> a.union(b));
-            unfollowed.merge(place, traces, (a, b) -> a.union(b));
+            fragments.merge(source, traces, (a, b) -> a.union(b));
+            unfollowed.merge(source, traces, (a, b) -> a.union(b));
         }
     }
 
     /** The traces to look for next, by place. No place is asked for a trace twice. */
     public Map<P, TraceIds> next() {
         Map<P, TraceIds> lookups = new LinkedHashMap<>();
-        for (P place : candidates) {
-            TraceIds before = asked.getOrDefault(place, TraceIds.NONE);
-            TraceIds known = parts.getOrDefault(place, TraceIds.NONE);
+        for (P source : candidates) {
+            TraceIds before = asked.getOrDefault(source, TraceIds.NONE);
+            TraceIds known = fragments.getOrDefault(source, TraceIds.NONE);
             TraceIds wanted =
-                    unfollowedNear(times.apply(place))
+                    unfollowedNear(times.apply(source))
                             .filter(id -> !before.contains(id) && !known.contains(id));
             if (!wanted.isEmpty()) {
-                lookups.put(place, wanted);
-                asked.merge(place, wanted, (a, b) -> a.union(b));
+                lookups.put(source, wanted);
+                asked.merge(source, wanted, (a, b) -> a.union(b));
             }
         }
         unfollowed.clear();
@@ -78,13 +79,13 @@ public final class TraceChains<P> {
     private TraceIds unfollowedNear(Bounds range) {
         return TraceIds.union(
                 unfollowed.entrySet().stream()
-                        .filter(part -> areNear.test(range, times.apply(part.getKey())))
+                        .filter(fragment -> areNear.test(range, times.apply(fragment.getKey())))
                         .map(Map.Entry::getValue)
                         .toList());
     }
 
     /** All parts that were added, by place. */
-    public Map<P, TraceIds> parts() {
-        return Collections.unmodifiableMap(parts);
+    public Map<P, TraceIds> fragments() {
+        return Collections.unmodifiableMap(fragments);
     }
 }

@@ -16,8 +16,8 @@ final class PartReadsTest {
     void noPartWaitsForMemoryAfterTheGateHasRefusedOne() {
         RuntimeException revoked = new IllegalStateException("another job needs the memory");
         AtomicInteger requests = new AtomicInteger();
-        PartReads reads =
-                new PartReads(
+        FragmentReads reads =
+                new FragmentReads(
                         new ReadGate() {
                             @Override
                             public void beforeRead(long bytes) {

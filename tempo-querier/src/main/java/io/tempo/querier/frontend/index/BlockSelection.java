@@ -366,7 +366,8 @@ public final class BlockSelection {
             Scope scope = new Scope.StoredBlock(all.meta(), first, end, stripes);
             Job job = new Job(planned.job().tenant(), planned.job().task(), scope);
             jobs.add(
-                    new PlannedJob(job, planned.place(), planned.startNanos(), planned.endNanos()));
+                    new PlannedJob(
+                            job, planned.source(), planned.startNanos(), planned.endNanos()));
             first = choice.rowGroups.nextSetBit(end);
         }
         return jobs;
@@ -384,7 +385,7 @@ public final class BlockSelection {
                     default -> List.of();
                 };
         long end = blocks.stream().mapToLong(this::endNanos).max().orElse(planned.endNanos());
-        return new PlannedJob(planned.job(), planned.place(), planned.startNanos(), end);
+        return new PlannedJob(planned.job(), planned.source(), planned.startNanos(), end);
     }
 
     private long endNanos(BlockMeta meta) {

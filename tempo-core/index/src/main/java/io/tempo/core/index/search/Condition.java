@@ -42,7 +42,7 @@ public sealed interface Condition {
      * A needle has this string or number. Unlike the others, this excludes row groups that have the
      * value without a needle, so it only tells where to look first.
      */
-    record HasNeedle(Static value) implements Condition {}
+    record HasValueHash(Static value) implements Condition {}
 
     /** The trace state of a span has a sampling threshold above zero. */
     record HasThreshold() implements Condition {}

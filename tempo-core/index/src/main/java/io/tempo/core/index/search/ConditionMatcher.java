@@ -52,10 +52,12 @@ final class ConditionMatcher {
             case Condition.HasThreshold _ ->
                     RowGroups.without(among, presence(FieldNames.UNSAMPLED).present());
             case Comparison comparison -> compare(comparison, among);
-            case Condition.HasNeedle needle -> byNeedles(hash(needle.value()), among, among);
+            case Condition.HasValueHash valueHash ->
+                    byValueHashes(hash(valueHash.value()), among, among);
             case Condition.HasWords words -> WordMatcher.matching(file, words.words(), among);
             case Condition.HasTrace trace ->
-                    byNeedles(Needles.hash(trace.id()), among, summary.coverage().traceIds());
+                    byValueHashes(
+                            ValueIndex.hash(trace.id()), among, summary.coverage().traceIds());
         };
     }
 
@@ -80,7 +82,7 @@ final class ConditionMatcher {
                         && field.present().equals(field.unlisted());
             }
             case Condition.HasWords _, Condition.HasThreshold _ -> false;
-            case Condition.HasTrace _, Condition.HasNeedle _ -> true;
+            case Condition.HasTrace _, Condition.HasValueHash _ -> true;
         };
     }
 
@@ -114,7 +116,7 @@ final class ConditionMatcher {
             kept.or(RowGroups.both(present, field.encoded()));
         }
         BitSet hashed = hashed(comparison, among);
-        kept.or(byNeedles(hash(comparison.literal()), hashed, hashed));
+        kept.or(byValueHashes(hash(comparison.literal()), hashed, hashed));
         unlisted.andNot(hashed);
         kept.or(
                 comparison.text() != null
@@ -160,19 +162,19 @@ final class ConditionMatcher {
             }
             case Comparison comparison when !hashed(comparison, only).isEmpty() ->
                     stripes(hash(comparison.literal()), rowGroup);
-            case Condition.HasNeedle needle -> stripes(hash(needle.value()), rowGroup);
+            case Condition.HasValueHash valueHash -> stripes(hash(valueHash.value()), rowGroup);
             case Condition.HasTrace trace when summary.coverage().traceIds().get(rowGroup) ->
-                    stripes(Needles.hash(trace.id()), rowGroup);
+                    stripes(ValueIndex.hash(trace.id()), rowGroup);
             default -> matching(condition, only).isEmpty() ? 0 : ALL_STRIPES;
         };
     }
 
     private int stripes(long hash, int rowGroup) throws IOException {
         int stripes = 0;
-        for (long needle : NeedleSet.find(file, hash)) {
-            if (Needles.rowGroupOf(needle) == rowGroup) {
-                int stripe = Needles.stripeOf(needle);
-                stripes |= stripe == Needles.ANY_STRIPE ? ALL_STRIPES : 1 << (stripe - 1);
+        for (long valueHash : ValueHashSet.find(file, hash)) {
+            if (ValueIndex.rowGroupOf(valueHash) == rowGroup) {
+                int stripe = ValueIndex.stripeOf(valueHash);
+                stripes |= stripe == ValueIndex.ANY_STRIPE ? ALL_STRIPES : 1 << (stripe - 1);
             }
         }
         return stripes;
@@ -182,18 +184,19 @@ final class ConditionMatcher {
         return switch (literal) {
             case Static.StringValue(String value) -> {
                 byte[] text = value.getBytes(UTF_8);
-                yield Needles.hash(text, 0, text.length);
+                yield ValueIndex.hash(text, 0, text.length);
             }
-            case Static.BooleanValue(boolean value) -> Needles.hash(value);
-            default -> Needles.hash(literal.number());
+            case Static.BooleanValue(boolean value) -> ValueIndex.hash(value);
+            default -> ValueIndex.hash(literal.number());
         };
     }
 
     /** Keeps the row groups that have the needle, and those whose needles do not tell. */
-    private BitSet byNeedles(long hash, BitSet among, BitSet hashed) throws IOException {
+    private BitSet byValueHashes(long hash, BitSet among, BitSet hashed) throws IOException {
         BitSet kept = RowGroups.without(among, hashed);
         if (among.intersects(hashed)) {
-            NeedleSet.find(file, hash).forEach(needle -> kept.set(Needles.rowGroupOf(needle)));
+            ValueHashSet.find(file, hash)
+                    .forEach(valueHash -> kept.set(ValueIndex.rowGroupOf(valueHash)));
             kept.and(among);
         }
         return kept;

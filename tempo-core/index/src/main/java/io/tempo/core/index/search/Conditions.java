@@ -71,11 +71,11 @@ public final class Conditions {
                 instanceof SpansetFilter(FieldExpression.Words(SearchWords words, _), _))) {
             return Optional.empty();
         }
-        List<Condition> needles = new ArrayList<>();
+        List<Condition> valueHashes = new ArrayList<>();
         String word = SearchWords.split(words.source()).getFirst();
-        needles.add(new Condition.HasNeedle(new Static.StringValue(word)));
+        valueHashes.add(new Condition.HasValueHash(new Static.StringValue(word)));
         if (hasTrace(word) instanceof Condition.HasTrace trace && words.hasIds()) {
-            needles.add(trace);
+            valueHashes.add(trace);
         }
         words.probe()
                 .ifPresent(
@@ -83,11 +83,11 @@ public final class Conditions {
                                 probe.number()
                                         .ifPresent(
                                                 number ->
-                                                        needles.add(
-                                                                new Condition.HasNeedle(
+                                                        valueHashes.add(
+                                                                new Condition.HasValueHash(
                                                                         new Static.FloatValue(
                                                                                 number)))));
-        return Optional.of(anyOf(needles));
+        return Optional.of(anyOf(valueHashes));
     }
 
     /** Whether the evaluation of a pipeline can end with an error. */

@@ -24,9 +24,9 @@ final class FieldCollector {
     private static final int MAX_LISTED_BYTES = 256 << 10;
     private static final int RECENT_BITS = 12;
 
-    private final NeedleList needles;
-    private final long maxNeedles;
-    private final NeedleFile file;
+    private final ValueHashList valueHashes;
+    private final long maxValueHashes;
+    private final ValueHashFile file;
 
     /** Recent values, and for each the number of its field, its stripe and its type. */
     private final long[] recentValues = new long[1 << RECENT_BITS];
@@ -35,7 +35,7 @@ final class FieldCollector {
     private long fieldNumber;
 
     private int rowGroup;
-    private List<NeedleFile.Run> runs;
+    private List<ValueHashFile.Run> runs;
     private ByteStrings strings;
     private OwnerStripes stripes;
     private Set<Scalar> listed;
@@ -49,17 +49,19 @@ final class FieldCollector {
     private double max;
 
     /** The needles of a field. */
-    record Hashed(String name, List<NeedleFile.Run> runs, boolean hasText, boolean hasFloats) {
+    record Hashed(String name, List<ValueHashFile.Run> runs, boolean hasText, boolean hasFloats) {
         int count() {
-            return runs.stream().mapToInt(NeedleFile.Run::needles).sum();
+            return runs.stream().mapToInt(ValueHashFile.Run::valueHashes).sum();
         }
     }
 
-    /** Sorts at most {@code maxNeedles} at a time in the list, which is empty between fields. */
-    FieldCollector(NeedleList needles, long maxNeedles, NeedleFile file) {
+    /**
+     * Sorts at most {@code maxValueHashes} at a time in the list, which is empty between fields.
+     */
+    FieldCollector(ValueHashList valueHashes, long maxValueHashes, ValueHashFile file) {
         this.file = file;
-        this.needles = needles;
-        this.maxNeedles = maxNeedles;
+        this.valueHashes = valueHashes;
+        this.maxValueHashes = maxValueHashes;
     }
 
     /** Begins a field, whose texts are ids into these strings. */
@@ -111,7 +113,7 @@ final class FieldCollector {
     void add(int owner, byte type, long value) {
         int stripe = stripes.stripeOf(owner);
         int slot = (int) ((value * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - RECENT_BITS));
-        long tag = (fieldNumber << Needles.STRIPE_BITS | stripe) << Byte.SIZE | type;
+        long tag = (fieldNumber << ValueIndex.STRIPE_BITS | stripe) << Byte.SIZE | type;
         if (recentValues[slot] != value || recentTags[slot] != tag) {
             recentValues[slot] = value;
             recentTags[slot] = tag;
@@ -124,17 +126,17 @@ final class FieldCollector {
         if (type == ValueType.STRING) {
             hasText = true;
             int id = (int) value;
-            hash = Needles.hash(strings.bytes(), strings.offset(id), strings.length(id));
+            hash = ValueIndex.hash(strings.bytes(), strings.offset(id), strings.length(id));
         } else if (type == ValueType.BOOL) {
-            hash = Needles.hash(value != 0);
+            hash = ValueIndex.hash(value != 0);
         } else {
             hasFloats |= type == ValueType.DOUBLE;
             double number = type == ValueType.INT ? (double) value : Double.longBitsToDouble(value);
             addBound(number);
-            hash = Needles.hash(number);
+            hash = ValueIndex.hash(number);
         }
-        needles.add(Needles.of(hash, rowGroup, stripe));
-        if (needles.size() >= maxNeedles) {
+        valueHashes.add(ValueIndex.of(hash, rowGroup, stripe));
+        if (valueHashes.size() >= maxValueHashes) {
             endRun();
         }
         if (isListed) {
@@ -190,8 +192,8 @@ final class FieldCollector {
     }
 
     private void endRun() {
-        needles.sortDistinct(0);
-        needles.joinStripes(0);
-        runs.add(file.append(needles));
+        valueHashes.sortDistinct(0);
+        valueHashes.joinStripes(0);
+        runs.add(file.append(valueHashes));
     }
 }

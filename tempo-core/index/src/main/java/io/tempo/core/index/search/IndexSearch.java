@@ -68,7 +68,8 @@ public final class IndexSearch {
                 found.put(
                         g,
                         new Stripes(
-                                Integer.numberOfTrailingZeros(bits), NeedleList.bitLength(bits)));
+                                Integer.numberOfTrailingZeros(bits),
+                                ValueHashList.bitLength(bits)));
             }
         }
         return found;

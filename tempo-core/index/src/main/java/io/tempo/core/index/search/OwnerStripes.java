@@ -60,10 +60,10 @@ final class OwnerStripes {
         return new OwnerStripes(first);
     }
 
-    /** The stripe of an owner as a needle has it: from 1, or {@link Needles#ANY_STRIPE}. */
+    /** The stripe of an owner as a needle has it: from 1, or {@link ValueIndex#ANY_STRIPE}. */
     int stripeOf(int owner) {
         if (firstOwners.length == 0) {
-            return Needles.ANY_STRIPE;
+            return ValueIndex.ANY_STRIPE;
         }
         while (owner < firstOwners[stripe]) {
             stripe--;

@@ -12,10 +12,10 @@ import java.util.Map;
 /**
  * The directory of a file's summary: its fields, and the pages that have their values. Immutable.
  *
- * @param needles how many needles the file has
+ * @param valueHashes how many needles the file has
  * @param fields by {@linkplain FieldNames name}
  */
-record Summary(Coverage coverage, long needles, Map<String, Field> fields, long memoryBytes)
+record Summary(Coverage coverage, long valueHashes, Map<String, Field> fields, long memoryBytes)
         implements Weighed {
     static final String PART = "summary.1";
     static final String VALUES_PART = "values.1";
@@ -46,7 +46,7 @@ record Summary(Coverage coverage, long needles, Map<String, Field> fields, long 
     static Summary decode(ByteBuffer page, int rowGroups) throws IOException {
         PageInput in = new PageInput(page);
         Coverage coverage = Coverage.read(in);
-        long needles = in.readVarint();
+        long valueHashes = in.readVarint();
         Map<String, Field> fields = new HashMap<>();
         long bytes = FieldPresence.memoryBytes("", rowGroups);
         for (int count = in.readCount(); count > 0; count--) {
@@ -54,7 +54,7 @@ record Summary(Coverage coverage, long needles, Map<String, Field> fields, long 
             fields.put(name, new Field(FieldPresence.read(in), in.readVarint(Integer.MAX_VALUE)));
             bytes += FieldPresence.memoryBytes(name, rowGroups);
         }
-        return new Summary(coverage, needles, fields, bytes);
+        return new Summary(coverage, valueHashes, fields, bytes);
     }
 
     /** The values of one of the fields; reads their page unless it is cached. */

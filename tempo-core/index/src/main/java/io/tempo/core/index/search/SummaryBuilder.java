@@ -135,15 +135,15 @@ final class SummaryBuilder {
     }
 
     /** Writes as much as the file has room for. */
-    void write(IndexWriter out, long needles) throws IOException {
-        List<byte[]> pages = encode(needles);
+    void write(IndexWriter out, long valueHashes) throws IOException {
+        List<byte[]> pages = encode(valueHashes);
         while (!fields.isEmpty() && !fit(pages, out.spareBytes())) {
             if (valueBytes > 0) {
                 dropLargestValues(valueBytes / 2, maxMemoryBytes);
             } else {
                 dropFields();
             }
-            pages = encode(needles);
+            pages = encode(valueHashes);
         }
         out.headPage(Summary.PART, pages.removeLast());
         for (byte[] page : pages) {
@@ -158,14 +158,14 @@ final class SummaryBuilder {
     }
 
     /** The pages of values, the smallest fields last; then the directory. */
-    private List<byte[]> encode(long needles) {
+    private List<byte[]> encode(long valueHashes) {
         if (hasTooManyFields) {
             coverage.fields().clear();
             coverage.tags().clear();
         }
         PageOutput directory = new PageOutput();
         coverage.write(directory);
-        directory.writeVarint(needles);
+        directory.writeVarint(valueHashes);
         directory.writeVarint(fields.size());
         List<String> names = new ArrayList<>(new TreeMap<>(fields).keySet());
         names.sort(Comparator.comparingLong(name -> -fields.get(name).values.valueBytes()));

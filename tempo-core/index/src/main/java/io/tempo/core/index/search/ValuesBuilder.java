@@ -29,12 +29,12 @@ import java.util.stream.IntStream;
  */
 final class ValuesBuilder implements IndexPart.Builder {
     /** A needle is allowed for so many bytes of data, which keeps them at about 5% of a block. */
-    private static final int DATA_BYTES_PER_NEEDLE = 40;
+    private static final int DATA_BYTES_PER_VALUE_HASH = 40;
 
     /** What a needle takes together with its copy in a day file. */
-    private static final int LEAST_NEEDLE_BYTES = 3;
+    private static final int LEAST_VALUE_HASH_BYTES = 3;
 
-    private static final int MIN_NEEDLES = 8192;
+    private static final int MIN_VALUE_HASHES = 8192;
 
     /** Likewise a byte of listed values, which compress to about a third. */
     private static final int DATA_BYTES_PER_VALUE_BYTE = 32;
@@ -48,15 +48,15 @@ final class ValuesBuilder implements IndexPart.Builder {
     private final int minStripedSpans;
     private final long maxSorted;
     private final SummaryBuilder summary;
-    private final NeedleList needles = new NeedleList();
+    private final ValueHashList valueHashes = new ValueHashList();
     private final FieldCollector collector;
 
     /** The needles of each field of the current row group, until it is known which are kept. */
-    private final NeedleFile ofFields = new NeedleFile();
+    private final ValueHashFile ofFields = new ValueHashFile();
 
-    private final NeedleFile kept = new NeedleFile();
-    private final List<NeedleRun> runs = new ArrayList<>();
-    private long needleCount;
+    private final ValueHashFile kept = new ValueHashFile();
+    private final List<ValueHashRun> runs = new ArrayList<>();
+    private long valueHashCount;
 
     // Of the current row group.
     private final List<Hashed> fields = new ArrayList<>();
@@ -71,13 +71,13 @@ final class ValuesBuilder implements IndexPart.Builder {
     ValuesBuilder(BlockReader block, long memoryBytes, int minStripedSpans) {
         this.block = block;
         this.minStripedSpans = minStripedSpans;
-        this.maxSorted = Math.max(MIN_NEEDLES, memoryBytes / 2 / SORTING_BYTES);
+        this.maxSorted = Math.max(MIN_VALUE_HASHES, memoryBytes / 2 / SORTING_BYTES);
         this.summary =
                 new SummaryBuilder(
                         block.rowGroupCount(),
                         Math.max(MIN_VALUE_BYTES, block.meta().size() / DATA_BYTES_PER_VALUE_BYTE),
                         memoryBytes * 3 / 8);
-        this.collector = new FieldCollector(needles, maxSorted, ofFields);
+        this.collector = new FieldCollector(valueHashes, maxSorted, ofFields);
     }
 
     @Override
@@ -121,18 +121,19 @@ final class ValuesBuilder implements IndexPart.Builder {
 
         long share =
                 block.meta().size() * table.traceCount() / Math.max(1, block.meta().totalObjects());
-        long before = needleCount;
-        long allowed = Math.max(MIN_NEEDLES, share / DATA_BYTES_PER_NEEDLE);
+        long before = valueHashCount;
+        long allowed = Math.max(MIN_VALUE_HASHES, share / DATA_BYTES_PER_VALUE_HASH);
         coverage.values().set(rowGroup, keepWithin(allowed - table.traceCount()));
         coverage.traceIds().set(rowGroup);
         OwnerStripes stripes = stripes(table, Intrinsic.TRACE_ID);
         for (int trace = 0; trace < table.traceCount(); trace++) {
-            long hash = Needles.hash(table.traceId(trace));
-            needles.add(Needles.of(hash, rowGroup, stripes.stripeOf(trace)));
+            long hash = ValueIndex.hash(table.traceId(trace));
+            valueHashes.add(ValueIndex.of(hash, rowGroup, stripes.stripeOf(trace)));
         }
         addRun();
         out.offerUnused(
-                LEAST_NEEDLE_BYTES * (share / DATA_BYTES_PER_NEEDLE - (needleCount - before)));
+                LEAST_VALUE_HASH_BYTES
+                        * (share / DATA_BYTES_PER_VALUE_HASH - (valueHashCount - before)));
         table = null;
     }
 
@@ -225,24 +226,24 @@ final class ValuesBuilder implements IndexPart.Builder {
     }
 
     private void keep(Hashed field) throws IOException {
-        for (NeedleFile.Run run : field.runs()) {
-            if (needles.size() + run.needles() > maxSorted) {
+        for (ValueHashFile.Run run : field.runs()) {
+            if (valueHashes.size() + run.valueHashes() > maxSorted) {
                 addRun();
             }
-            ofFields.open(run).takeBelow(Needles.END, needles);
+            ofFields.open(run).takeBelow(ValueIndex.END, valueHashes);
         }
     }
 
     private void addRun() {
-        needles.sortDistinct(0);
-        needleCount += needles.size();
-        runs.add(kept.open(kept.append(needles)));
+        valueHashes.sortDistinct(0);
+        valueHashCount += valueHashes.size();
+        runs.add(kept.open(kept.append(valueHashes)));
     }
 
     @Override
     public void write(IndexWriter out) throws IOException {
-        NeedleSet.write(runs, needleCount, out);
-        summary.write(out, needleCount);
+        ValueHashSet.write(runs, valueHashCount, out);
+        summary.write(out, valueHashCount);
     }
 
     @Override

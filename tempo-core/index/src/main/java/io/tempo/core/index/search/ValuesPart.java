@@ -29,20 +29,20 @@ public final class ValuesPart implements IndexPart {
         // The values of each block are limited already.
         SummaryBuilder day = new SummaryBuilder(rowGroups, Long.MAX_VALUE / 8, memoryBytes / 2);
         long readBytes = Math.min(MAX_READ_BYTES, memoryBytes / 2 / Math.max(1, blocks.size()));
-        List<NeedleRun> runs = new ArrayList<>();
-        long needles = 0;
+        List<ValueHashRun> runs = new ArrayList<>();
+        long valueHashes = 0;
         int first = 0;
         for (IndexFile block : blocks) {
             Summary summary =
                     block.decode(Summary.PART, 0, page -> Summary.decode(page, block.rowGroups()));
             day.coverage().addAll(summary.coverage(), first);
             addFields(block, summary, day, first);
-            runs.add(NeedleRun.of(block, first, readBytes));
-            needles += summary.needles();
+            runs.add(ValueHashRun.of(block, first, readBytes));
+            valueHashes += summary.valueHashes();
             first += block.rowGroups();
         }
-        NeedleSet.write(runs, needles, out);
-        day.write(out, needles);
+        ValueHashSet.write(runs, valueHashes, out);
+        day.write(out, valueHashes);
     }
 
     private static void addFields(IndexFile block, Summary summary, SummaryBuilder day, int first)

@@ -2,7 +2,7 @@ package io.tempo.core.index.tracerows;
 
 import com.google.common.math.DoubleMath;
 
-import io.tempo.core.census.Stratum;
+import io.tempo.core.counts.Stratum;
 
 import java.util.ArrayList;
 import java.util.Comparator;

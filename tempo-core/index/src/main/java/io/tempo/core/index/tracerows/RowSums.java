@@ -2,10 +2,10 @@ package io.tempo.core.index.tracerows;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.census.Census;
-import io.tempo.core.census.CensusPlan;
-import io.tempo.core.census.Stratum;
-import io.tempo.core.census.Tally;
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Stratum;
+import io.tempo.core.counts.Tally;
 
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,15 +17,15 @@ public final class RowSums {
     private RowSums() {}
 
     /** The sums of some rows, for each second. */
-    public static Census of(TableRows group) {
-        Census sums = new Census(CensusPlan.ofAllTimes());
+    public static CountTable of(TableRows group) {
+        CountTable sums = new CountTable(CountPlan.ofAllTimes());
         add(group, sums);
         return sums;
     }
 
     /** Adds what the plan of a census covers. */
-    static void add(TableRows group, Census census) {
-        CensusPlan plan = census.plan();
+    static void add(TableRows group, CountTable countTable) {
+        CountPlan plan = countTable.plan();
         TraceRows rows = group.traces();
         Map<ErrorKey, Tally> errors = new HashMap<>();
         for (int row = 0; row < rows.size(); row++) {
@@ -33,7 +33,8 @@ public final class RowSums {
                 continue;
             }
             if (plan.counts(Stratum.Kind.TRACE) && plan.covers(rows.countedSecond(row))) {
-                census.tally(Stratum.of(Stratum.Kind.TRACE, Outcome.NO_ERRORS, 0, 1))
+                countTable
+                        .tally(Stratum.of(Stratum.Kind.TRACE, Outcome.NO_ERRORS, 0, 1))
                         .add(plan, rows.countedSecond(row), 0, 1);
             }
             SpanType top = rows.spanType(rows.top(row));
@@ -42,7 +43,8 @@ public final class RowSums {
                     && !rows.isBackground(row)
                     && plan.covers(rows.second(row))) {
                 Outcome outcome = rows.outcome(row);
-                census.tally(Stratum.of(Stratum.Kind.REQUEST, outcome, 0, top.adjustedCount()))
+                countTable
+                        .tally(Stratum.of(Stratum.Kind.REQUEST, outcome, 0, top.adjustedCount()))
                         .add(plan, rows.second(row), rows.bin(row), 1);
             }
             if (plan.counts(Stratum.Kind.ERROR) && rows.hasErrors(row)) {
@@ -52,20 +54,21 @@ public final class RowSums {
                             && !error.span().isLoggedException()
                             && seen.add(error.type().key())) {
                         errors.computeIfAbsent(
-                                        error.type().key(), key -> census.tally(Stratum.of(key)))
+                                        error.type().key(),
+                                        key -> countTable.tally(Stratum.of(key)))
                                 .add(plan, error.second(), 0, 1);
                     }
                 }
             }
         }
         if (plan.counts(Stratum.Kind.ENTRY) || plan.counts(Stratum.Kind.INNER)) {
-            addSpans(group, census);
+            addSpans(group, countTable);
         }
     }
 
-    private static void addSpans(TableRows group, Census census) {
+    private static void addSpans(TableRows group, CountTable countTable) {
         TraceRows rows = group.traces();
-        SpanCounter counter = new SpanCounter(census, rows, 1);
+        SpanCounter counter = new SpanCounter(countTable, rows, 1);
         for (int number = 0; number < group.chunks().size(); number++) {
             SpanRows chunk = group.chunks().get(number);
             int span = 0;

@@ -1,9 +1,9 @@
 package io.tempo.core.index.tracerows;
 
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.census.Census;
-import io.tempo.core.census.CensusPlan;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
@@ -56,8 +56,8 @@ public final class RowsPart implements IndexPart {
     }
 
     /** The {@link RowSums} of the block, for each second. */
-    public static Census sums(IndexFile index) throws IOException {
-        return index.decode(SUMS, 0, Census::fromBytes);
+    public static CountTable sums(IndexFile index) throws IOException {
+        return index.decode(SUMS, 0, CountTable::fromBytes);
     }
 
     /** The series of the block's routes. */
@@ -68,7 +68,7 @@ public final class RowsPart implements IndexPart {
     @Override
     public Builder builder(BlockReader block, long memoryBytes) {
         return new Builder() {
-            private final Census sums = new Census(CensusPlan.ofAllTimes());
+            private final CountTable sums = new CountTable(CountPlan.ofAllTimes());
             private final SeriesList routes =
                     new SeriesList(RouteSeries.STEP_SECONDS, RouteSeries.MAX_CELLS);
             private TableRows current;

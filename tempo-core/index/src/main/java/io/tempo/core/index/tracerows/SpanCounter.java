@@ -1,10 +1,10 @@
 package io.tempo.core.index.tracerows;
 
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.census.Census;
-import io.tempo.core.census.CensusPlan;
-import io.tempo.core.census.Stratum;
-import io.tempo.core.census.Tally;
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Stratum;
+import io.tempo.core.counts.Tally;
 
 /**
  * Counts the spans of one {@link RowGroupRows} by operation into a census. Spans are first added up
@@ -13,8 +13,8 @@ import io.tempo.core.census.Tally;
 public final class SpanCounter {
     private static final int SLOTS = 1 << 14;
 
-    private final Census census;
-    private final CensusPlan plan;
+    private final CountTable countTable;
+    private final CountPlan plan;
     private final TraceRows rows;
     private final double weight;
     private final Tally[] tallies;
@@ -29,9 +29,9 @@ public final class SpanCounter {
     private long lastStep;
 
     /** A counter of spans that each stand for so many stored ones. */
-    public SpanCounter(Census census, TraceRows rows, double weight) {
-        this.census = census;
-        this.plan = census.plan();
+    public SpanCounter(CountTable countTable, TraceRows rows, double weight) {
+        this.countTable = countTable;
+        this.plan = countTable.plan();
         this.rows = rows;
         this.weight = weight;
         this.tallies = new Tally[rows.spanTypeCount()];
@@ -70,7 +70,8 @@ public final class SpanCounter {
             int type = types[slot];
             if (tallies[type] == null) {
                 Stratum stratum = stratumOf(rows.spanType(type));
-                tallies[type] = plan.counts(stratum.kind()) ? census.tally(stratum) : new Tally();
+                tallies[type] =
+                        plan.counts(stratum.kind()) ? countTable.tally(stratum) : new Tally();
             }
             tallies[type].add(plan, seconds[slot], 0, counts[slot]);
             counts[slot] = 0;

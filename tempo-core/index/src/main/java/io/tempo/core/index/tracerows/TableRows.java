@@ -53,7 +53,7 @@ public final class TableRows implements RowGroupRows {
      */
     public static TableRows of(TraceTable table) {
         table.readAhead(COLUMNS);
-        return new RowMaker(table).make();
+        return new RowBuilder(table).make();
     }
 
     /** The rows of a piece of the spans in memory, which are kept with it. */

@@ -2,7 +2,7 @@ package io.tempo.core.index.tracerows;
 
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.Verdict;
-import io.tempo.core.census.CensusCells;
+import io.tempo.core.counts.CountCells;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.file.Weighed;
@@ -41,7 +41,7 @@ public final class TraceRows implements Weighed {
     private static final int OUTCOME = 7;
     private static final int BACKGROUND = 8;
     private static final int HAS_ERRORS = 16;
-    private static final int HAS_JOINTS = 32;
+    private static final int HAS_BOUNDARY_SPANS = 32;
 
     // The columns of errors and of joints. Both begin with the row of their trace.
     private static final int TRACE = 0;
@@ -58,7 +58,7 @@ public final class TraceRows implements Weighed {
     private static final int ERROR_COLUMNS = 11;
     private static final int PARENT_ID = 6;
     private static final int CAUSE = 7;
-    private static final int JOINT_COLUMNS = 8;
+    private static final int BOUNDARY_SPAN_COLUMNS = 8;
 
     private static final long SECOND_NANOS = 1_000_000_000;
 
@@ -74,17 +74,17 @@ public final class TraceRows implements Weighed {
     private final Dictionary dictionary;
     private final PackedColumns traces;
     private final PackedColumns errors;
-    private final PackedColumns joints;
+    private final PackedColumns boundarySpans;
 
     private TraceRows(
             Dictionary dictionary,
             PackedColumns traces,
             PackedColumns errors,
-            PackedColumns joints) {
+            PackedColumns boundarySpans) {
         this.dictionary = dictionary;
         this.traces = traces;
         this.errors = errors;
-        this.joints = joints;
+        this.boundarySpans = boundarySpans;
     }
 
     /**
@@ -137,7 +137,7 @@ public final class TraceRows implements Weighed {
                 && (second >= startSecond || second + traces.get(AFTER, row) >= startSecond);
     }
 
-    /** The duration of the top span, as a {@linkplain CensusCells#binOf bin}. */
+    /** The duration of the top span, as a {@linkplain CountCells#binOf bin}. */
     public int bin(int row) {
         return traces.getInt(BIN, row);
     }
@@ -167,9 +167,9 @@ public final class TraceRows implements Weighed {
         return (traces.getInt(FLAGS, row) & HAS_ERRORS) != 0;
     }
 
-    /** Whether it has {@link #joints}. In the rows of a table, all of these are orphans. */
-    public boolean hasJoints(int row) {
-        return (traces.getInt(FLAGS, row) & HAS_JOINTS) != 0;
+    /** Whether it has {@link #boundarySpans}. In the rows of a table, all of these are orphans. */
+    public boolean hasBoundarySpans(int row) {
+        return (traces.getInt(FLAGS, row) & HAS_BOUNDARY_SPANS) != 0;
     }
 
     /** Whether it has nothing but logged exceptions, whose spans are elsewhere or nowhere. */
@@ -188,8 +188,8 @@ public final class TraceRows implements Weighed {
     }
 
     /** The spans of a trace at which its other parts may begin or end. */
-    public List<JointRow> joints(int row) {
-        return hasJoints(row) ? rowsOf(joints, row, this::joint) : List.of();
+    public List<BoundarySpan> boundarySpans(int row) {
+        return hasBoundarySpans(row) ? rowsOf(boundarySpans, row, this::boundarySpan) : List.of();
     }
 
     private static <T> List<T> rowsOf(PackedColumns table, int trace, IntFunction<T> decode) {
@@ -216,17 +216,17 @@ public final class TraceRows implements Weighed {
                 Double.longBitsToDouble(errors.get(ADJUSTED_COUNT, row)));
     }
 
-    private JointRow joint(int row) {
-        int traits = joints.getInt(TRAITS, row);
-        return new JointRow(
-                spanType(joints.getInt(SPAN_TYPE, row)),
-                joints.getInt(ID, row),
-                joints.getInt(PARENT_ID, row),
-                joints.get(START, row),
-                joints.getInt(DURATION, row),
+    private BoundarySpan boundarySpan(int row) {
+        int traits = boundarySpans.getInt(TRAITS, row);
+        return new BoundarySpan(
+                spanType(boundarySpans.getInt(SPAN_TYPE, row)),
+                boundarySpans.getInt(ID, row),
+                boundarySpans.getInt(PARENT_ID, row),
+                boundarySpans.get(START, row),
+                boundarySpans.getInt(DURATION, row),
                 OUTCOMES.get(traits & OUTCOME),
                 REACHES.get(traits / (OUTCOME + 1)),
-                joints.getInt(CAUSE, row));
+                boundarySpans.getInt(CAUSE, row));
     }
 
     public int spanTypeCount() {
@@ -250,7 +250,7 @@ public final class TraceRows implements Weighed {
         return dictionary.memoryBytes()
                 + traces.memoryBytes()
                 + errors.memoryBytes()
-                + joints.memoryBytes();
+                + boundarySpans.memoryBytes();
     }
 
     /** Writes the rows with their dictionary. */
@@ -258,7 +258,7 @@ public final class TraceRows implements Weighed {
         dictionary.write(out);
         traces.write(out);
         errors.write(out);
-        joints.write(out);
+        boundarySpans.write(out);
     }
 
     /**
@@ -271,7 +271,7 @@ public final class TraceRows implements Weighed {
                 Dictionary.read(in),
                 PackedColumns.read(in, COLUMNS),
                 PackedColumns.read(in, ERROR_COLUMNS),
-                PackedColumns.read(in, JOINT_COLUMNS));
+                PackedColumns.read(in, BOUNDARY_SPAN_COLUMNS));
     }
 
     /** Collects traces, each before its errors and joints. Not thread-safe. */
@@ -279,7 +279,8 @@ public final class TraceRows implements Weighed {
         private final Dictionary.Builder dictionary = new Dictionary.Builder();
         private final PackedColumns.Builder traces = new PackedColumns.Builder(COLUMNS);
         private final PackedColumns.Builder errors = new PackedColumns.Builder(ERROR_COLUMNS);
-        private final PackedColumns.Builder joints = new PackedColumns.Builder(JOINT_COLUMNS);
+        private final PackedColumns.Builder boundarySpans =
+                new PackedColumns.Builder(BOUNDARY_SPAN_COLUMNS);
         private int flags;
 
         /** The number of a span type in these rows. */
@@ -304,7 +305,7 @@ public final class TraceRows implements Weighed {
                     .set(BEFORE, second - firstSecond)
                     .set(AFTER, lastSecond - second)
                     .set(LAG, countedSecond(0, durationNanos))
-                    .set(BIN, CensusCells.binOf(durationNanos));
+                    .set(BIN, CountCells.binOf(durationNanos));
         }
 
         /** Adds a trace of other rows, with its errors and joints. */
@@ -323,8 +324,8 @@ public final class TraceRows implements Weighed {
                     .set(TOP, numberOf(rows.spanType(rows.top(row))))
                     .set(NAME, name == null ? 0 : numberOf(name) + 1)
                     .set(FLAGS, flags);
-            for (JointRow joint : rows.joints(row)) {
-                add(joint);
+            for (BoundarySpan boundarySpan : rows.boundarySpans(row)) {
+                add(boundarySpan);
             }
         }
 
@@ -345,19 +346,21 @@ public final class TraceRows implements Weighed {
         }
 
         /** Adds a joint to the last trace. */
-        public void add(JointRow joint) {
-            traces.set(FLAGS, flags |= HAS_JOINTS);
-            joints.addRow()
+        public void add(BoundarySpan boundarySpan) {
+            traces.set(FLAGS, flags |= HAS_BOUNDARY_SPANS);
+            boundarySpans
+                    .addRow()
                     .set(TRACE, traces.rows() - 1L)
-                    .set(SPAN_TYPE, numberOf(joint.type()))
-                    .set(ID, joint.id())
-                    .set(START, joint.second())
-                    .set(DURATION, joint.duration())
+                    .set(SPAN_TYPE, numberOf(boundarySpan.type()))
+                    .set(ID, boundarySpan.id())
+                    .set(START, boundarySpan.second())
+                    .set(DURATION, boundarySpan.duration())
                     .set(
                             TRAITS,
-                            joint.outcome().ordinal() + joint.reach().ordinal() * (OUTCOME + 1L))
-                    .set(PARENT_ID, joint.parentId())
-                    .set(CAUSE, joint.cause());
+                            boundarySpan.outcome().ordinal()
+                                    + boundarySpan.reach().ordinal() * (OUTCOME + 1L))
+                    .set(PARENT_ID, boundarySpan.parentId())
+                    .set(CAUSE, boundarySpan.cause());
         }
 
         /** Heap bytes, about. */
@@ -365,13 +368,13 @@ public final class TraceRows implements Weighed {
             return dictionary.memoryBytes()
                     + traces.memoryBytes()
                     + errors.memoryBytes()
-                    + joints.memoryBytes();
+                    + boundarySpans.memoryBytes();
         }
 
         /** The rows so far; nothing may be added afterwards. */
         public TraceRows build() {
             return new TraceRows(
-                    dictionary.build(), traces.build(), errors.build(), joints.build());
+                    dictionary.build(), traces.build(), errors.build(), boundarySpans.build());
         }
     }
 }

@@ -120,7 +120,7 @@ class RowsProperties {
                                         rows.outcome(row),
                                         rows.spanCount(row),
                                         rows.errors(row),
-                                        rows.joints(row)))
+                                        rows.boundarySpans(row)))
                 .toList();
     }
 

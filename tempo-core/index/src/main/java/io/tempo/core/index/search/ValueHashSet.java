@@ -1,0 +1,66 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexWriter;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The needles of a file. They are divided into a power of two of pages by the upper bits of their
+ * hashes, so a look-up reads one page and needs no directory.
+ */
+final class ValueHashSet {
+    static final String PART = "needles.1";
+
+    private static final int PAGE_VALUE_HASHES = 8192;
+
+    /** Beyond this the pages grow, so that the head stays small. */
+    private static final int MAX_PAGE_BITS = 14;
+
+    private ValueHashSet() {}
+
+    /**
+     * Merges runs into pages.
+     *
+     * @param count how many needles they have together
+     */
+    static void write(List<ValueHashRun> runs, long count, IndexWriter out) throws IOException {
+        int pageBits = Math.min(MAX_PAGE_BITS, ValueHashList.bitLength(count / PAGE_VALUE_HASHES));
+        ValueHashList valueHashes = new ValueHashList();
+        for (long page = 1; page <= 1 << pageBits; page++) {
+            long bound = ValueIndex.of(page << (ValueIndex.HASH_BITS - pageBits), 0, 0);
+            valueHashes.truncate(0);
+            for (ValueHashRun run : runs) {
+                run.takeBelow(bound, valueHashes);
+            }
+            if (runs.size() > 1) {
+                valueHashes.sortDistinct(0);
+            }
+            out.rawPage(PART, ValueHashPage.encode(valueHashes, 0, valueHashes.size()));
+        }
+    }
+
+    /** The needles with a hash. */
+    static List<Long> find(IndexFile file, long hash) throws IOException {
+        int number = (int) ((hash * file.pageCount(PART)) >>> ValueIndex.HASH_BITS);
+        ValueHashPage page =
+                new ValueHashPage(
+                        file.decoded(
+                                        PART,
+                                        number,
+                                        ValueHashPage.Encoded.class,
+                                        ValueHashPage.Encoded::new)
+                                .bytes());
+        List<Long> found = new ArrayList<>();
+        for (long valueHash = page.next();
+                ValueIndex.hashOf(valueHash) <= hash;
+                valueHash = page.next()) {
+            if (ValueIndex.hashOf(valueHash) == hash) {
+                found.add(valueHash);
+            }
+        }
+        return found;
+    }
+}

@@ -1,0 +1,49 @@
+package io.tempo.core.split;
+
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Spans in memory. It holds them only while it reads, so that ingest can take them back. */
+record LiveFragmentSource(LivePart part) implements FragmentSource {
+    @Override
+    public Bounds times() {
+        return new Bounds(part.startNanos(), part.endNanos());
+    }
+
+    @Override
+    public TraceIds ids(int run) throws IOException {
+        RecentPart now = part.readable();
+        if (now instanceof LivePart live) {
+            return JoinedTable.idsOf(live.table());
+        }
+        FragmentSource block = FragmentSource.of(now);
+        List<TraceIds> runs = new ArrayList<>();
+        while (runs.size() < block.runs()) {
+            runs.add(block.ids(runs.size()));
+        }
+        return TraceIds.union(runs);
+    }
+
+    @Override
+    public Fetched fetch(TraceIds ids, ReadGate gate) {
+        return () -> fragments(ids, gate);
+    }
+
+    @Override
+    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadGate gate) throws IOException {
+        RecentPart now = part.readable();
+        if (!(now instanceof LivePart live)) {
+            return FragmentSource.of(now).fragments(ids, gate);
+        }
+        return Optional.of(live.table(ids).stream().toList());
+    }
+}

@@ -1,6 +1,0 @@
-/**
- * Counts of spans, requests and errors by {@link io.tempo.core.census.Stratum} and time. Such
- * counts add up, so each block can store its own. The format is in {@code
- * docs/internals/index-format.md}.
- */
-package io.tempo.core.census;

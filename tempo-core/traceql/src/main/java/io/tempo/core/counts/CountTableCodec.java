@@ -1,0 +1,92 @@
+package io.tempo.core.counts;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+
+import io.tempo.core.cause.Outcome;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+
+/** The bytes of a {@link CountTable}: its plan, then each stratum with its tally. */
+final class CountTableCodec {
+
+    private CountTableCodec() {}
+
+    static byte[] encode(CountPlan plan, Map<Stratum, Tally> tallies) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        try {
+            write(plan, out);
+            for (Map.Entry<Stratum, Tally> one : tallies.entrySet()) {
+                write(one.getKey(), out);
+                one.getValue().write(out);
+            }
+            out.flush();
+        } catch (IOException e) {
+            throw new IllegalStateException("writing to memory failed", e);
+        }
+        return bytes.toByteArray();
+    }
+
+    private static void write(CountPlan plan, CodedOutputStream out) throws IOException {
+        out.writeUInt64NoTag(plan.startSecond());
+        out.writeUInt64NoTag(plan.endSecond());
+        out.writeUInt64NoTag(plan.stepSeconds());
+        out.writeUInt32NoTag(plan.kinds().size());
+        for (Stratum.Kind kind : plan.kinds()) {
+            out.writeUInt32NoTag(kind.ordinal());
+        }
+    }
+
+    static CountPlan readPlan(CodedInputStream in) throws IOException {
+        long start = in.readUInt64();
+        long end = in.readUInt64();
+        long step = in.readUInt64();
+        Set<Stratum.Kind> kinds = EnumSet.noneOf(Stratum.Kind.class);
+        for (int left = in.readUInt32(); left > 0; left--) {
+            kinds.add(read(in, Stratum.Kind.values()));
+        }
+        try {
+            return new CountPlan(start, end, step, kinds);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("invalid census: " + e.getMessage(), e);
+        }
+    }
+
+    private static void write(Stratum stratum, CodedOutputStream out) throws IOException {
+        out.writeUInt32NoTag(stratum.kind().ordinal());
+        out.writeStringNoTag(stratum.service());
+        out.writeStringNoTag(stratum.operation());
+        out.writeUInt32NoTag(stratum.outcome().ordinal());
+        out.writeUInt64NoTag(stratum.error());
+        out.writeUInt64NoTag(stratum.message());
+        out.writeUInt32NoTag(stratum.variant());
+        out.writeDoubleNoTag(stratum.adjustedCount());
+    }
+
+    static Stratum readStratum(CodedInputStream in) throws IOException {
+        return new Stratum(
+                read(in, Stratum.Kind.values()),
+                in.readString(),
+                in.readString(),
+                read(in, Outcome.values()),
+                in.readUInt64(),
+                in.readUInt64(),
+                in.readUInt32(),
+                in.readDouble());
+    }
+
+    private static <T extends Enum<T>> T read(CodedInputStream in, T[] values) throws IOException {
+        int number = in.readUInt32();
+        if (number < 0 || number >= values.length) {
+            throw new IOException(
+                    "expected a number below %d in a census, got %d"
+                            .formatted(values.length, number));
+        }
+        return values[number];
+    }
+}

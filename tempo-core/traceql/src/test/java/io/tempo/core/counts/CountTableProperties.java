@@ -1,0 +1,101 @@
+package io.tempo.core.counts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.tempo.core.cause.Outcome;
+
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+
+/** The bytes of a census, and the sum of those of several places. */
+class CountTableProperties {
+
+    private static final CountPlan PLAN = CountPlan.ofAllTimes();
+
+    /** So many requests with random outcomes, times and durations. */
+    private static CountTable countTable(Random random, int requests) {
+        CountTable countTable = new CountTable(PLAN);
+        for (int i = 0; i < requests; i++) {
+            Outcome outcome = Outcome.values()[random.nextInt(Outcome.values().length)];
+            countTable
+                    .tally(
+                            Stratum.of(
+                                    Stratum.Kind.REQUEST,
+                                    outcome,
+                                    random.nextInt(4),
+                                    1 << random.nextInt(3)))
+                    .add(
+                            PLAN,
+                            1000 + random.nextInt(100),
+                            CountCells.binOf(random.nextInt(1 << 30)),
+                            1);
+        }
+        return countTable;
+    }
+
+    private static Map<List<Object>, Long> content(CountTable countTable) {
+        Map<List<Object>, Long> cells = new HashMap<>();
+        countTable
+                .tallies()
+                .forEach(
+                        (stratum, tally) ->
+                                tally.cells()
+                                        .forEach(
+                                                (step, bin, count) ->
+                                                        cells.put(
+                                                                List.of(stratum, step, bin),
+                                                                count)));
+        return cells;
+    }
+
+    @Property(tries = 50)
+    void aCensusIsReadAsItWasWritten(@ForAll long seed) throws IOException {
+        Random random = new Random(seed);
+        CountTable written = countTable(random, 1 + random.nextInt(300));
+        byte[] bytes = written.toBytes();
+
+        CountTable read = CountTable.fromBytes(ByteBuffer.wrap(bytes));
+
+        assertThat(read.plan()).isEqualTo(PLAN);
+        assertThat(content(read)).isEqualTo(content(written));
+        assertThat(read.toBytes()).hasSameSizeAs(bytes);
+    }
+
+    @Property(tries = 50)
+    void theCountsOfPlacesAddUp(@ForAll long seed) throws IOException {
+        Random random = new Random(seed);
+        CountTable sum = new CountTable(PLAN);
+        int traces = 0;
+        for (int place = random.nextInt(5); place >= 0; place--) {
+            int more = 1 + random.nextInt(200);
+            sum.add(CountTable.fromBytes(ByteBuffer.wrap(countTable(random, more).toBytes())));
+            traces += more;
+        }
+
+        assertThat(sum.of(Stratum.Kind.REQUEST).values().stream().mapToLong(Tally::count).sum())
+                .isEqualTo(traces);
+    }
+
+    @Property(tries = 500)
+    void damagedBytesAreRefusedWithAnIoExceptionOrRead(@ForAll long seed) {
+        Random random = new Random(seed);
+        byte[] bytes = countTable(random, 20).toBytes();
+        for (int i = random.nextInt(3); i >= 0; i--) {
+            bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
+        }
+        int length = random.nextBoolean() ? bytes.length : random.nextInt(bytes.length);
+
+        assertThat(catchThrowable(() -> CountTable.fromBytes(ByteBuffer.wrap(bytes, 0, length))))
+                .satisfiesAnyOf(
+                        thrown -> assertThat(thrown).isNull(),
+                        thrown -> assertThat(thrown).isInstanceOf(IOException.class));
+    }
+}

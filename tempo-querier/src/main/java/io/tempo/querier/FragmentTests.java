@@ -1,0 +1,86 @@
+package io.tempo.querier;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.engine.LiteralSearch;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * Tests the parts of split traces while a search has their columns anyway. A trace of which all
+ * parts fail a test need not be read again. The first test is the {@link LiteralSearch}, the others
+ * are the query's first part filters. For one thread.
+ */
+final class FragmentTests {
+    private static final int MAX_FILTERS = 3;
+
+    private final TraceIds split;
+    private final List<MatchingTraces> filters;
+    private final List<List<TraceId>> failing = new ArrayList<>();
+
+    FragmentTests(Task.OfTables<?> task, TraceSubset subset) {
+        // A live-store may have several parts of a trace, and other queries join beside their
+        // scans.
+        boolean isUsed = task instanceof SearchTask && !subset.joinsRecent();
+        this.split = isUsed ? subset.without() : TraceIds.NONE;
+        this.filters = split.isEmpty() ? List.of() : filtersOf(task);
+        for (int test = 0; test <= filters.size(); test++) {
+            failing.add(new ArrayList<>());
+        }
+    }
+
+    /**
+     * The part filters that cost less than the query; a search for one word costs as much as for
+     * all.
+     */
+    static List<Pipeline> pipelinesOf(Task.OfTables<?> task) {
+        return task.partFilters().stream()
+                .filter(filter -> !MatchingTraces.of(filter).readsAllAttributes())
+                .limit(MAX_FILTERS)
+                .toList();
+    }
+
+    static List<MatchingTraces> filtersOf(Task.OfTables<?> task) {
+        return pipelinesOf(task).stream().map(MatchingTraces::of).toList();
+    }
+
+    /** Notes the traces that may pass the filter with that number. */
+    void addFilter(int filter, TraceTable table, BitSet passing) {
+        add(1 + filter, table, passing);
+    }
+
+    void addLiteral(TraceTable table, BitSet passing) {
+        add(0, table, passing);
+    }
+
+    void addFilters(TraceTable table) {
+        for (int i = 0; i < filters.size(); i++) {
+            addFilter(i, table, filters.get(i).find(table));
+        }
+    }
+
+    private void add(int test, TraceTable table, BitSet passing) {
+        for (int trace = 0; !split.isEmpty() && trace < table.traceCount(); trace++) {
+            if (!passing.get(trace) && split.contains(table.traceId(trace))) {
+                failing.get(test).add(table.traceId(trace));
+            }
+        }
+    }
+
+    /** An answer with the results of the tests. */
+    Answer addTo(Answer answer) {
+        return !split.isEmpty() && answer instanceof Answer.Traces found
+                ? new Answer.Traces(
+                        found.traces(), found.moment(), failing.stream().map(TraceIds::of).toList())
+                : answer;
+    }
+}

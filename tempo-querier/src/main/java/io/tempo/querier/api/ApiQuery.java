@@ -1,0 +1,15 @@
+package io.tempo.querier.api;
+
+import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.PartialAnswers;
+
+/**
+ * A query that is asked alike over HTTP and as a gRPC stream.
+ *
+ * @param <M> the message that answers it
+ */
+@FunctionalInterface
+interface ApiQuery<M> {
+    Reply<M> ask(Parameters parameters, Caller caller, PartialAnswers<M> partial)
+            throws ApiException, InterruptedException;
+}

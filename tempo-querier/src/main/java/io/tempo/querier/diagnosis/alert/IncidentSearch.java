@@ -1,0 +1,79 @@
+package io.tempo.querier.diagnosis.alert;
+
+import io.tempo.core.model.TenantId;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.incident.IncidentId;
+import io.tempo.querier.diagnosis.incident.IncidentReport;
+import io.tempo.querier.diagnosis.incident.Incidents;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.requests.SettledReport;
+import io.tempo.querier.frontend.Caller;
+import io.tempo.querier.frontend.Explanation;
+import io.tempo.querier.frontend.QueryContext;
+import io.tempo.querier.frontend.QueryContext.Operation;
+import io.tempo.querier.frontend.QueryFrontend;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Asks a query-frontend for the incidents of a tenant, as the first page does. Thread-safe. */
+final class IncidentSearch {
+
+    /** Tenants take turns, so one of them must not hold up the others for long. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private final QueryFrontend frontend;
+    private final Duration endCutoff;
+
+    IncidentSearch(QueryFrontend frontend, Duration endCutoff) {
+        this.frontend = frontend;
+        this.endCutoff = endCutoff;
+    }
+
+    /** Searches from a time up to the present. Blocks, and fails as a query does. */
+    Poll poll(TenantId tenant, Instant from, Instant now) throws InterruptedException {
+        CompletableFuture<Void> answered = new CompletableFuture<>();
+        Caller caller = new Caller(List.of(tenant), () -> false, answered);
+        try {
+            return frontend.page(
+                    new QueryContext(caller, Operation.SEARCH, "{ }", TIMEOUT, Explanation.NONE),
+                    queries ->
+                            poll(
+                                    new DiagnosisSession(
+                                            queries, now, DiagnosisSession.Limits.DEFAULT, false),
+                                    from));
+        } finally {
+            // The query's memory is reserved until then.
+            answered.complete(null);
+        }
+    }
+
+    private Poll poll(DiagnosisSession session, Instant from) throws InterruptedException {
+        long end =
+                Math.min(
+                        SettledReport.of(session).endUnixMs() / 1000,
+                        session.now().minus(endCutoff).getEpochSecond());
+        long start = Math.min(from.getEpochSecond(), end - 1);
+        IncidentReport report = Incidents.find(session, Selection.of("", start, end), Set.of());
+        return new Poll(
+                Instant.ofEpochSecond(start),
+                report.incidents().stream().map(IncidentSearch::observation).toList(),
+                session.unreadable());
+    }
+
+    private static Poll.Observation observation(IncidentReport.Incident incident) {
+        return new Poll.Observation(
+                incident.id(),
+                IncidentId.parse(incident.id()).orElseThrow().cause(),
+                incident.kind(),
+                incident.service(),
+                incident.title(),
+                incident.text(),
+                Instant.ofEpochMilli(incident.startUnixMs()),
+                Instant.ofEpochMilli(incident.endUnixMs()),
+                incident.ongoing());
+    }
+}

@@ -1,0 +1,213 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
+
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.SetMultimap;
+
+import io.tempo.core.calls.CallTarget;
+import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
+import io.tempo.core.tempopb.TraceCall;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.WeightedTrace;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The call trees of the traces of two samples, merged into one for each root operation. Work in the
+ * background and refusals without a route are left out, unless there is nothing else.
+ */
+final class CallTree {
+
+    private final Map<Operation, CallNode> roots = new LinkedHashMap<>();
+    private final Map<Operation, CallNode> restRoots = new LinkedHashMap<>();
+    private final SetMultimap<Call, String> callees = HashMultimap.create();
+    private final SetMultimap<Call, String> peers = HashMultimap.create();
+    private final Map<String, String> maskedPeers = new HashMap<>();
+    private final Set<Operation> requested = new HashSet<>();
+    private final RewrittenSql rewritten;
+    private final List<CallNode> nodes;
+    private final double currentRequests;
+
+    private record Call(String service, String name, String peer) {}
+
+    CallTree(SampledRequests current, SampledRequests baseline) {
+        for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
+            for (TraceCall entry : request.calls()) {
+                if (!entry.getPeer().isEmpty()) {
+                    Call anyPeer = new Call(entry.getServiceName(), entry.getName(), "");
+                    peers.put(anyPeer, entry.getPeer());
+                }
+                if (!entry.getCallee().isEmpty()) {
+                    Call call = callOf(entry);
+                    callees.put(call, entry.getCallee());
+                    callees.put(atAnyAddress(call), entry.getCallee());
+                }
+            }
+        }
+        rewritten = new RewrittenSql(current.traces(), baseline.traces());
+        for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
+            if (!isNoise(request)) {
+                requested.add(request.root());
+            }
+        }
+        add(BASELINE, baseline);
+        add(CURRENT, current);
+        nodes = depthFirst(roots);
+        currentRequests = current.requests();
+    }
+
+    /** Depth first; roots by their number of requests, siblings by their start. */
+    List<CallNode> nodes() {
+        return nodes;
+    }
+
+    /**
+     * With the trees of the {@link SampledRequests#rests}, which only tests of operations may use.
+     */
+    List<CallNode> nodesWithRests() {
+        return Stream.concat(nodes.stream(), depthFirst(restRoots).stream()).toList();
+    }
+
+    /** TraceQL for the spans of an operation. It names the peer if such spans have others too. */
+    String queryOf(Operation operation) {
+        String spans = Operations.condition(operation.service(), operation.name());
+        List<CallNode> namesakes =
+                nodesWithRests().stream()
+                        .filter(node -> node.operation().service().equals(operation.service()))
+                        .filter(node -> node.operation().name().equals(operation.name()))
+                        .toList();
+        List<CallNode> own =
+                namesakes.stream().filter(node -> node.operation().equals(operation)).toList();
+        // Of nested client spans, only the innermost has a target.
+        boolean isWrapper =
+                !operation.isEdge() && own.stream().anyMatch(node -> !node.children().isEmpty());
+        if (own.size() == namesakes.size() || operation.peer().isEmpty() || isWrapper) {
+            return "{ " + spans + " }";
+        }
+        List<String> addresses =
+                own.stream()
+                        .flatMap(CallNode::allVisits)
+                        .map(visit -> atAnyAddress(callOf(visit.calls())).peer())
+                        .distinct()
+                        .toList();
+        String unanswered = "{ " + spans + " && " + CallTarget.unanswered(addresses) + " }";
+        return operation.isEdge()
+                ? "({ %s } < { %s }) || %s"
+                        .formatted(Services.condition(operation.peer()), spans, unanswered)
+                : unanswered;
+    }
+
+    double currentRequests() {
+        return currentRequests;
+    }
+
+    private void add(CallNode.Side side, SampledRequests traffic) {
+        Set<TraceId> representatives = traffic.representatives();
+        Predicate<WeightedTrace> isRepresentative = one -> representatives.contains(one.id());
+        for (WeightedTrace request : traffic.traces()) {
+            // A lone call that is usually answered is a request to a service that is down.
+            if (requested.isEmpty() || requested.contains(request.root())) {
+                add(roots, side, request, isRepresentative.test(request));
+            }
+        }
+        traffic.rests().forEach(rest -> add(restRoots, side, rest, isRepresentative.test(rest)));
+    }
+
+    private static boolean isNoise(WeightedTrace request) {
+        TraceDetails details = request.details();
+        return details.request().getBackground()
+                || details.cause().filter(TraceCause::getLacksRoute).isPresent();
+    }
+
+    private void add(
+            Map<Operation, CallNode> tops,
+            CallNode.Side side,
+            WeightedTrace request,
+            boolean isRepresentative) {
+        List<CallNode> added = new ArrayList<>();
+        for (TraceCall call : request.calls()) {
+            Operation operation = operationOf(rewritten.asNow(call));
+            CallNode node =
+                    call.getParent() == 0
+                            ? tops.computeIfAbsent(operation, _ -> new CallNode(operation, null))
+                            : added.get(call.getParent() - 1).child(operation);
+            node.add(side, new Visit(request, call), isRepresentative);
+            added.add(node);
+        }
+    }
+
+    private Call callOf(TraceCall call) {
+        return new Call(call.getServiceName(), call.getName(), call.getPeer());
+    }
+
+    private Call atAnyAddress(Call call) {
+        return new Call(
+                call.service(),
+                call.name(),
+                maskedPeers.computeIfAbsent(call.peer(), Dependencies::atAnyAddress));
+    }
+
+    /** A call that no span answers is the same operation as the answered calls of that host. */
+    private Operation operationOf(TraceCall entry) {
+        Call exact = callOf(entry);
+        Set<String> usual = peers.get(exact);
+        if (usual.size() == 1 && entry.getFailed() > 0) {
+            // Some drivers do not name the database when a statement fails.
+            exact = new Call(exact.service(), exact.name(), usual.iterator().next());
+        }
+        Call call = atAnyAddress(exact);
+        Set<String> known = callees.get(callees.containsKey(exact) ? exact : call);
+        String callee =
+                entry.getCallee().isEmpty() && known.size() == 1
+                        ? known.iterator().next()
+                        : entry.getCallee();
+        boolean isEdge = !callee.isEmpty();
+        return new Operation(call.service(), call.name(), isEdge ? callee : call.peer(), isEdge);
+    }
+
+    private List<CallNode> depthFirst(Map<Operation, CallNode> tops) {
+        List<CallNode> order = new ArrayList<>();
+        Deque<CallNode> pending = new ArrayDeque<>();
+        tops.values().stream()
+                .sorted(
+                        Comparator.comparingDouble((CallNode root) -> -root.totalRequests(CURRENT))
+                                .thenComparingInt(root -> -root.requests(BASELINE)))
+                .forEach(pending::add);
+        while (!pending.isEmpty()) {
+            CallNode node = pending.pop();
+            order.add(node);
+            node.children().stream()
+                    .map(child -> Map.entry(child, typicalStart(child)))
+                    .sorted(Map.Entry.comparingByValue())
+                    .toList()
+                    .reversed()
+                    .forEach(child -> pending.push(child.getKey()));
+        }
+        return order;
+    }
+
+    private static double typicalStart(CallNode node) {
+        CallNode.Side side = node.requests(BASELINE) > 0 ? BASELINE : CURRENT;
+        return Figures.median(node.values(side, visit -> visit.calls().getOffsetNanos()));
+    }
+}

@@ -1,0 +1,284 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
+
+import static java.util.stream.Collectors.joining;
+
+import com.google.common.collect.Lists;
+import com.google.common.collect.Multimaps;
+
+import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.counts.Stratum.Kind;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.errors.HighCardinalityNames;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.population.Population;
+import io.tempo.querier.diagnosis.population.ServiceNames;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Says what changed between two selections of traces: takes a sample of each, merges them into a
+ * {@link CallTree}, and ranks its {@link Differences}. Not thread-safe.
+ */
+public final class Changes {
+
+    private static final int MAX_FINDINGS = 20;
+
+    /** With fewer traces on a side, even large differences may be chance. */
+    private static final int FEW_TRACES = 10;
+
+    /** A smaller sample may lack what happens to one request in ten or twenty. */
+    private static final int SMALL_SAMPLE = 200;
+
+    /** So many findings get queries of their own. */
+    private static final int EXAMINED = 3;
+
+    private final ComparedSamples sides;
+    private final CallTree tree;
+    private final List<List<Difference>> ranked;
+    private final List<List<Difference>> shown;
+    private final ReportedNodes rows;
+    private final List<String> warnings;
+    private final ExampleSpans examples = new ExampleSpans();
+    private final List<ChangeReport.Finding> findings = new ArrayList<>();
+
+    /** Counts both selections and compares them, see {@link ComparedSamples}. */
+    public static Changes between(DiagnosisSession session, Selection current, Selection baseline)
+            throws InterruptedException {
+        Kind[] kinds = ComparedSamples.KINDS.toArray(Kind[]::new);
+        return new Changes(
+                Population.of(session, current, current.seconds(), kinds),
+                Population.of(session, baseline, baseline.seconds(), kinds));
+    }
+
+    /** Compares two times of a population. */
+    public static Changes within(Population all, Selection current, Selection baseline)
+            throws InterruptedException {
+        Kind[] kinds = ComparedSamples.KINDS.toArray(Kind[]::new);
+        return new Changes(
+                all.during(current.startSeconds(), current.endSeconds(), kinds),
+                all.during(baseline.startSeconds(), baseline.endSeconds(), kinds));
+    }
+
+    private Changes(Population ofCurrent, Population ofBaseline) throws InterruptedException {
+        sides = ComparedSamples.of(ofCurrent, ofBaseline);
+        Selection current = sides.current();
+        Selection baseline = sides.baseline();
+        SampledRequests now = sides.now();
+        SampledRequests before = sides.before();
+        tree = new CallTree(now, before);
+        List<Difference> differences = new ArrayList<>();
+        if (!before.traces().isEmpty()) {
+            differences.addAll(Differences.in(tree, sides));
+        }
+        if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
+            differences.addAll(RequestRates.in(sides, tree));
+        }
+        ranked = byOperation(differences);
+        shown = ranked.subList(0, Math.min(MAX_FINDINGS, ranked.size()));
+        List<WeightedTrace> both =
+                Stream.concat(now.traces().stream(), before.traces().stream()).toList();
+        List<CallNode> nodes = Lists.transform(shown, one -> one.getFirst().nodes().getFirst());
+        Set<String> services = new HashSet<>();
+        both.forEach(trace -> trace.calls().forEach(call -> services.add(call.getServiceName())));
+        rows = new ReportedNodes(tree, nodes, ServiceNames.of(now.population(), services));
+        warnings = HighCardinalityNames.ofTrees(both, rows.services);
+        examples.read(
+                ofCurrent,
+                shown.stream().flatMap(one -> one.getFirst().example().stream()).toList());
+        examples.read(
+                ofBaseline,
+                nodes.stream()
+                        .flatMap(node -> Visit.typical(node.visits(BASELINE)).stream())
+                        .toList());
+        for (List<Difference> ofOperation : shown) {
+            findings.add(finding(ofOperation));
+        }
+    }
+
+    /**
+     * The findings and the tree.
+     *
+     * @param withAttributes whether to compare attributes too, which takes two more searches
+     * @param withValues whether to add the {@link OperationValues} of the first findings
+     */
+    public ChangeReport report(boolean withAttributes, boolean withValues)
+            throws InterruptedException {
+        List<String> all = new ArrayList<>(warnings);
+        List<Operation> roots =
+                shown.stream()
+                        .limit(EXAMINED)
+                        .flatMap(one -> one.getFirst().nodes().stream())
+                        .map(node -> node.root().operation())
+                        .toList();
+        List<ErrorImpact.Field> attributes =
+                withAttributes ? DifferingAttributes.of(sides, findings, roots) : List.of();
+        List<OperationValues> values =
+                withValues
+                        ? OperationValues.of(sides, tree, leading(), rows.services, all)
+                        : List.of();
+        addWarnings(sides.now(), sides.before(), all);
+        return new ChangeReport(
+                findings,
+                ranked.size() - shown.size(),
+                attributes,
+                values,
+                side(sides.now()),
+                side(sides.before()),
+                rows.rows(),
+                tree.nodes().size() - rows.rows().size(),
+                all.stream().distinct().toList());
+    }
+
+    /** Beside a real change, the attributes of what is always so would be a false lead. */
+    private List<CallNode> leading() {
+        return IntStream.range(0, findings.size())
+                .filter(i -> findings.getFirst().usual() || !findings.get(i).usual())
+                .limit(EXAMINED)
+                .mapToObj(i -> ranked.get(i).getFirst().nodes().getFirst().members().getFirst())
+                .toList();
+    }
+
+    /** The most important operation first, and of each its most important difference. */
+    private static List<List<Difference>> byOperation(List<Difference> differences) {
+        differences.sort(Comparator.comparingDouble(Difference::importance).reversed());
+        var groups = Multimaps.index(differences, one -> List.of(one.service(), one.operation()));
+        return List.copyOf(Multimaps.asMap(groups).values());
+    }
+
+    private ChangeReport.Finding finding(List<Difference> ofOperation) throws InterruptedException {
+        Difference first = ofOperation.getFirst();
+        Optional<ChangeReport.Example> example = first.example().flatMap(examples::of);
+        Optional<AffectedCalls> calls =
+                AffectedCalls.of(sides.session(), first).filter(_ -> findings.size() < EXAMINED);
+        List<ErrorImpact.Field> shared =
+                calls.isEmpty() || example.isEmpty()
+                        ? List.of()
+                        : calls.get().shared(sides.now().population(), example.get());
+        // A query for slow or failed requests also selects those that are always so.
+        boolean selects = !sides.current().query().equals(sides.baseline().query());
+        boolean usual = selects && calls.isPresent() && calls.get().areUsual(sides.current());
+        DoubleStream deltas = ofOperation.stream().mapToDouble(Difference::deltaMillis);
+        CallNode node = first.nodes().getFirst();
+        Operation operation = first.operation();
+        boolean blamesPeer =
+                operation.isEdge()
+                        && !first.service().equals(operation.service())
+                        && first.service().equals(operation.peer());
+        return new ChangeReport.Finding(
+                rows.services.apply(first.service()),
+                blamesPeer ? calledName(node) : operation.name(),
+                blamesPeer ? "" : operation.shown(rows.services).peer(),
+                rows.services.apply(blamesPeer ? operation.service() : node.caller()),
+                first.kind().word(),
+                ofOperation.stream()
+                        .map(Difference::text)
+                        .collect(joining("; ", operation.shown(rows.services).text() + ": ", "")),
+                first.example()
+                        .filter(_ -> first.kind() == Difference.Kind.ERRORS)
+                        .map(Visit::message)
+                        .orElse(""),
+                Figures.rounded(first.before()),
+                Figures.rounded(first.after()),
+                Figures.rounded(deltas.filter(delta -> delta != 0).findFirst().orElse(0)),
+                rows.ids(first.nodes()),
+                tree.queryOf(operation),
+                example.orElse(null),
+                Visit.typical(node.visits(BASELINE)).flatMap(examples::of).orElse(null),
+                shared,
+                usual);
+    }
+
+    /** The operation that most often answers a call. */
+    private static String calledName(CallNode edge) {
+        return edge.children().stream()
+                .filter(child -> child.operation().service().equals(edge.operation().peer()))
+                .max(Comparator.comparingInt(child -> child.requests(CURRENT)))
+                .orElse(edge)
+                .operation()
+                .name();
+    }
+
+    private static ChangeReport.Side side(SampledRequests traffic) {
+        Selection selection = traffic.population().selection();
+        Collection<WeightedTrace> traces = traffic.traces();
+        ToDoubleFunction<WeightedTrace> millis =
+                one -> Figures.millis(one.details().request().getDurationNanos());
+        List<TraceMatch> succeeded =
+                traces.stream()
+                        .map(WeightedTrace::trace)
+                        .filter(trace -> trace.details().cause().isEmpty())
+                        .sorted(Comparator.comparingLong(TraceMatch::durationNanos))
+                        .toList();
+        return new ChangeReport.Side(
+                selection.query(),
+                selection.startSeconds() * 1000,
+                selection.endSeconds() * 1000,
+                traffic.size(),
+                traffic.storedTraces(),
+                traffic.failedShare(),
+                Figures.rounded(Figures.quantile(traces, millis, 0.5)),
+                Figures.rounded(Figures.quantile(traces, millis, 0.95)),
+                succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex());
+    }
+
+    private void addWarnings(
+            SampledRequests current, SampledRequests baseline, List<String> warnings)
+            throws InterruptedException {
+        warnIfFew("The selection", current, warnings);
+        warnIfFew("The baseline", baseline, warnings);
+        double unmatched =
+                tree.nodes().stream()
+                        .filter(node -> node.isRoot() && node.requests(BASELINE) == 0)
+                        .mapToDouble(root -> root.totalRequests(CURRENT))
+                        .sum();
+        if (!baseline.traces().isEmpty() && 10 * unmatched > current.requests()) {
+            warnings.add(
+                    Figures.percent(Math.min(1, unmatched / current.requests()))
+                            + " of the selected traces begin with an operation that the baseline"
+                            + (baseline.size().sampled() ? "'s sample" : "")
+                            + " does not have, and were not compared; only their failures are"
+                            + " reported.");
+        }
+        if (Stream.concat(current.traces().stream(), baseline.traces().stream())
+                .anyMatch(one -> one.calls().size() == TraceDetails.MAX_CALLS)) {
+            warnings.add(
+                    "Of traces with more than %d different call paths, the deepest were left out."
+                            .formatted(TraceDetails.MAX_CALLS));
+        }
+        warnings.addAll(current.population().warnings());
+        warnings.addAll(baseline.population().warnings());
+    }
+
+    private static void warnIfFew(String side, SampledRequests traffic, List<String> warnings) {
+        int traces = traffic.traces().size();
+        if (traces == 0) {
+            warnings.add(side + " has no traces.");
+        } else if (traces < FEW_TRACES) {
+            warnings.add(
+                    "%s has only %s: too few to tell most changes from chance."
+                            .formatted(side, Figures.count(traces, "trace")));
+        } else if (traces < SMALL_SAMPLE && traffic.size().sampled()) {
+            warnings.add(
+                    "%s has about %d traces, of which only %d could be examined. A change in a small part of them may be missed."
+                            .formatted(side, traffic.size().total(), traces));
+        }
+    }
+}

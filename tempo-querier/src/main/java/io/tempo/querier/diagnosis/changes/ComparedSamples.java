@@ -1,0 +1,78 @@
+package io.tempo.querier.diagnosis.changes;
+
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+
+import io.tempo.core.counts.Stratum.Kind;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.StratumSizes;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.population.Population;
+import io.tempo.querier.diagnosis.statistics.RankScore;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Two selections that are compared. A trace that both select counts only as current, so a baseline
+ * that contains the current selection is "the rest".
+ */
+record ComparedSamples(
+        DiagnosisSession session,
+        SampledRequests now,
+        SampledRequests before,
+        CountedCalls counts) {
+    /** What a side has to count of its traces. */
+    static final List<Kind> KINDS = List.of(Kind.TRACE, Kind.REQUEST, Kind.ERROR);
+
+    /** So many errors are drawn on both sides because their counts differ. */
+    private static final int CHANGED_ERRORS = 40;
+
+    /** Draws the samples of two populations. */
+    static ComparedSamples of(Population current, Population baseline) throws InterruptedException {
+        Set<Long> changed = changedErrors(current, baseline);
+        SampledRequests now = SampledRequests.of(current, changed);
+        SampledRequests before = SampledRequests.of(baseline, changed).without(now);
+        return new ComparedSamples(current.session(), now, before, new CountedCalls(now, before));
+    }
+
+    /**
+     * The strata of the errors whose counts differ most, beyond chance. Both sides draw them, since
+     * an error that only one of them has drawn would look like a change.
+     */
+    private static Set<Long> changedErrors(Population current, Population baseline)
+            throws InterruptedException {
+        Map<Long, Double> now = current.strata().byStratum();
+        Map<Long, Double> before = baseline.strata().byStratum();
+        double exposure =
+                Math.max(1, current.strata().traces()) / Math.max(1, baseline.strata().traces());
+        Map<Long, Double> scores =
+                Maps.toMap(
+                        Sets.filter(
+                                Sets.union(now.keySet(), before.keySet()), StratumSizes::hasErrors),
+                        one ->
+                                Math.abs(
+                                        RankScore.growth(
+                                                now.getOrDefault(one, 0.0),
+                                                before.getOrDefault(one, 0.0),
+                                                exposure)));
+        return scores.keySet().stream()
+                .filter(one -> scores.get(one) >= RankScore.significant(1))
+                .sorted(
+                        Comparator.comparingDouble((Long one) -> -scores.get(one))
+                                .thenComparing(one -> one))
+                .limit(CHANGED_ERRORS)
+                .collect(Collectors.toSet());
+    }
+
+    Selection current() {
+        return now.population().selection();
+    }
+
+    Selection baseline() {
+        return before.population().selection();
+    }
+}

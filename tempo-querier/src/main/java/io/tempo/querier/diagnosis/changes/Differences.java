@@ -1,0 +1,242 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
+
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.changes.Difference.Kind;
+import io.tempo.querier.diagnosis.statistics.RankScore;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.DoubleSummaryStatistics;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Finds the differences in a call tree, and tells causes from their consequences. */
+final class Differences {
+
+    /** The weight of a difference that another one explains. */
+    private static final double CONSEQUENCE = 0.25;
+
+    /** Delays with a common reason differ by less than this factor. */
+    private static final double SIMILAR = 4;
+
+    private Differences() {}
+
+    static List<Difference> in(CallTree tree, ComparedSamples sides) {
+        List<Difference> found = new ArrayList<>();
+        List<Difference> likely = new ArrayList<>();
+        for (OperationNodes nodes :
+                grouped(tree, CallNode::operation, node -> node.isOnBothSides(1))) {
+            OperationNodes pooled = nodes.pooled();
+            for (TimeChange.Measure measure : TimeChange.Measure.values()) {
+                TimeChange.of(pooled, measure)
+                        .or(() -> belowOneParent(nodes, measure))
+                        .ifPresent(found::add);
+            }
+            TimeChange.likely(pooled).ifPresent(likely::add);
+            ErrorChange.of(pooled, sides).ifPresent(found::add);
+        }
+        for (OperationNodes nodes : grouped(tree, Differences::withParent, CallChange::varies)) {
+            CallChange.of(nodes).ifPresent(found::add);
+        }
+        SetMultimap<String, String> neighbours = neighbours(tree);
+        List<Difference> blamed = new ArrayList<>(found);
+        blamed.replaceAll(
+                one -> isSlowEdge(one) ? one.blaming(slowEnd(one, likely, neighbours)) : one);
+        blamed.replaceAll(one -> isConsequence(one, found) ? one.weighted(CONSEQUENCE) : one);
+        List<Difference> supported =
+                blamed.stream().map(one -> one.weighted(support(one, blamed))).toList();
+        List<Difference> weighted =
+                supported.stream().map(one -> withTimeouts(one, supported)).toList();
+        return weighted.stream().map(one -> belowItsErrors(one, weighted)).toList();
+    }
+
+    /**
+     * Different queries often share a name, and those that did not change would hide the one that
+     * did.
+     */
+    private static Optional<Difference> belowOneParent(
+            OperationNodes nodes, TimeChange.Measure measure) {
+        Collection<List<CallNode>> byParent =
+                nodes.nodes().stream()
+                        .filter(node -> node.isOnBothSides(RankScore.MIN_EVENTS))
+                        .collect(groupingBy(Differences::withParent, LinkedHashMap::new, toList()))
+                        .values();
+        if (byParent.size() < 2) {
+            return Optional.empty();
+        }
+        int tests = nodes.tests() * byParent.size();
+        return byParent.stream()
+                .map(some -> new OperationNodes(some, nodes.allRequests(), tests))
+                .flatMap(some -> TimeChange.of(some, measure).stream())
+                .max(Comparator.comparingDouble(Difference::importance));
+    }
+
+    /**
+     * A new error ranks above the calls that it removes or adds, and above the time that it saves.
+     */
+    private static Difference belowItsErrors(Difference one, List<Difference> found) {
+        CallNode node = one.nodes().getFirst();
+        if (one.kind() == Kind.ERRORS || one.kind() == Kind.SLOWER || node.isRoot()) {
+            return one;
+        }
+        Predicate<CallNode> isNear =
+                failing -> failing.isBelow(node.parent()) || node.isBelow(failing);
+        double limit =
+                found.stream()
+                        .filter(other -> other.kind() == Kind.ERRORS)
+                        .filter(errors -> errors.nodes().stream().anyMatch(isNear))
+                        .mapToDouble(errors -> errors.importance() / 2)
+                        .max()
+                        .orElse(Double.MAX_VALUE);
+        return one.importance() > limit ? one.weighted(limit / one.importance()) : one;
+    }
+
+    /**
+     * Time-outs are the consequence of a slower operation below them, which takes over their harm.
+     */
+    private static Difference withTimeouts(Difference one, List<Difference> found) {
+        Optional<Difference> slower = awaitedBy(one, found);
+        if (slower.isPresent()) {
+            return one.blaming(slower.get().service()).weighted(CONSEQUENCE);
+        }
+        double harm =
+                found.stream()
+                        .filter(other -> explainsTimeouts(one, other))
+                        .filter(other -> awaitedBy(other, found).orElseThrow().equals(one))
+                        .mapToDouble(Difference::importance)
+                        .sum();
+        return harm == 0 ? one : one.weighted(1 + harm / one.importance());
+    }
+
+    private static Optional<Difference> awaitedBy(Difference errors, List<Difference> found) {
+        return found.stream()
+                .filter(other -> explainsTimeouts(other, errors))
+                .max(Comparator.comparingDouble(Difference::deltaMillis));
+    }
+
+    private static boolean explainsTimeouts(Difference slower, Difference errors) {
+        return slower.kind() == Kind.SLOWER
+                && errors.kind() == Kind.ERRORS
+                && errors.example().filter(visit -> visit.calls().getTimedOut()).isPresent()
+                && slower.nodes().stream()
+                        .anyMatch(node -> errors.nodes().stream().anyMatch(node::isBelow));
+    }
+
+    private static List<OperationNodes> grouped(
+            CallTree tree, Function<CallNode, ?> key, Predicate<CallNode> isTested) {
+        Collection<List<CallNode>> groups =
+                tree.nodesWithRests().stream()
+                        .collect(groupingBy(key, LinkedHashMap::new, toList()))
+                        .values();
+        long tests = groups.stream().filter(nodes -> nodes.stream().anyMatch(isTested)).count();
+        return groups.stream()
+                .map(nodes -> new OperationNodes(nodes, tree.currentRequests(), (int) tests))
+                .toList();
+    }
+
+    /**
+     * A service that is short of resources is a little slower in many operations. Its worst one
+     * therefore counts for all of them, also if that one adds its time by more calls.
+     */
+    private static double support(Difference difference, List<Difference> found) {
+        DoubleSummaryStatistics slower =
+                found.stream()
+                        .filter(Differences::addsTime)
+                        .filter(other -> other.service().equals(difference.service()))
+                        .mapToDouble(Difference::importance)
+                        .summaryStatistics();
+        return addsTime(difference) && difference.importance() == slower.getMax()
+                ? Math.max(1, Math.min(1, slower.getSum()) / slower.getMax())
+                : 1;
+    }
+
+    private static boolean addsTime(Difference difference) {
+        return difference.kind() == Kind.SLOWER
+                || (difference.kind() == Kind.MORE_CALLS && difference.deltaMillis() > 0);
+    }
+
+    private static List<Operation> withParent(CallNode node) {
+        return node.isRoot()
+                ? List.of(node.operation())
+                : List.of(node.parent().operation(), node.operation());
+    }
+
+    /** For each service, those that it calls or that call it on both sides. */
+    private static SetMultimap<String, String> neighbours(CallTree tree) {
+        SetMultimap<String, String> neighbours = HashMultimap.create();
+        for (CallNode node : tree.nodes()) {
+            Operation edge = node.operation();
+            if (edge.isEdge() && node.isOnBothSides(1)) {
+                neighbours.put(edge.service(), edge.peer());
+                neighbours.put(edge.peer(), edge.service());
+            }
+        }
+        return neighbours;
+    }
+
+    private static boolean isSlowEdge(Difference difference) {
+        return difference.kind() == Kind.SLOWER && difference.operation().isEdge();
+    }
+
+    /**
+     * A service with a slow network is slow towards most of its neighbours, and one without a free
+     * processor also in its own work. The time between two services is the callee's fault, unless
+     * one of these holds for the caller instead.
+     */
+    private static String slowEnd(
+            Difference edge, List<Difference> found, SetMultimap<String, String> neighbours) {
+        SetMultimap<String, String> slow = HashMultimap.create();
+        for (Difference other : found) {
+            if (isSlowEdge(other) && isAsSlow(other, edge)) {
+                slow.put(other.operation().service(), other.operation().peer());
+                slow.put(other.operation().peer(), other.operation().service());
+            }
+        }
+        String caller = edge.operation().service();
+        String callee = edge.operation().peer();
+        int ofCaller = slow.get(caller).size();
+        boolean towardsMost =
+                ofCaller > slow.get(callee).size() && 2 * ofCaller > neighbours.get(caller).size();
+        return !isSlowItself(callee, edge, found)
+                        && (towardsMost || isSlowItself(caller, edge, found))
+                ? caller
+                : callee;
+    }
+
+    private static boolean isSlowItself(String service, Difference edge, List<Difference> found) {
+        return found.stream()
+                .filter(other -> other.kind() == Kind.SLOWER && other.operation().peer().isEmpty())
+                .anyMatch(other -> other.service().equals(service) && isAsSlow(other, edge));
+    }
+
+    private static boolean isAsSlow(Difference one, Difference other) {
+        return SIMILAR * (one.after() - one.before()) >= other.after() - other.before();
+    }
+
+    /** A caller stops early if an earlier call fails, or returns without doing its work. */
+    private static boolean isConsequence(Difference difference, List<Difference> found) {
+        if (difference.kind() != Kind.FEWER_CALLS) {
+            return false;
+        }
+        CallNode parent = difference.nodes().getFirst().parent();
+        return found.stream()
+                .anyMatch(one -> one.nodes().stream().anyMatch(endsEarly(one, parent)));
+    }
+
+    private static Predicate<CallNode> endsEarly(Difference difference, CallNode parent) {
+        Kind kind = difference.kind();
+        return node ->
+                (kind == Kind.ERRORS && (node == parent || node.isBelow(parent)))
+                        || (kind == Kind.FEWER_CALLS && node.parent().isBelow(parent));
+    }
+}

@@ -1,0 +1,79 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
+
+import io.tempo.core.cause.Outcome;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.statistics.RankScore;
+
+import java.util.List;
+import java.util.Optional;
+
+/** Describes and ranks a change of {@link ErrorShares}. */
+final class ErrorChange {
+
+    /** Every failed request is worse than a slow one. */
+    private static final double FAILURE = 2;
+
+    /** New errors matter even if they seem handled, since that verdict can be wrong. */
+    private static final double HANDLED = 0.2;
+
+    private ErrorChange() {}
+
+    /** The change of an operation's pooled nodes, if chance does not explain it. */
+    static Optional<Difference> of(OperationNodes operation, ComparedSamples sides) {
+        return ErrorShares.of(operation, sides).map(ErrorChange::difference);
+    }
+
+    private static Difference difference(ErrorShares shares) {
+        OperationNodes nodes = shares.nodes();
+        double before = shares.before();
+        double after = shares.after();
+        boolean more = shares.areMore();
+        List<Visit> changed =
+                ErrorShares.visits(nodes, CURRENT)
+                        .filter(visit -> visit.isOrigin() == more)
+                        .filter(visit -> !shares.harm() || visit.mayHarm() == more)
+                        .toList();
+        // Refusals must not hide the failures of the same operation.
+        List<Visit> unrefused = changed.stream().filter(visit -> !isRefused(visit)).toList();
+        int refused = changed.size() - unrefused.size();
+        boolean hasBoth = more && Math.min(unrefused.size(), refused) >= RankScore.MIN_EVENTS;
+        Optional<Visit> example = Visit.typical(hasBoth ? unrefused : changed);
+        boolean isNew =
+                nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());
+        // An operation that is new and only refuses has not stopped working.
+        boolean onlyRefuses = isNew && example.filter(ErrorChange::isRefused).isPresent();
+        double harm =
+                Math.max(
+                        (onlyRefuses ? HANDLED : FAILURE) * Math.sqrt(Math.max(0, shares.failed())),
+                        (more ? HANDLED : Difference.HARMLESS) * Math.abs(after - before));
+        return new Difference(
+                more ? Difference.Kind.ERRORS : Difference.Kind.FEWER_ERRORS,
+                nodes.members(),
+                nodes.service(),
+                (isNew ? "new, " : Figures.percent(before) + " → ")
+                        + Figures.percent(after)
+                        + example.filter(Visit::isOrigin).map(ErrorChange::verb).orElse(" failed")
+                        + (hasBoth ? " or refused" : ""),
+                before,
+                after,
+                0,
+                harm * nodes.reach(node -> node.totalRequests(CURRENT)),
+                example);
+    }
+
+    private static boolean isRefused(Visit visit) {
+        return visit.isCause() && visit.request().outcome() == Outcome.REFUSED;
+    }
+
+    private static String verb(Visit error) {
+        Outcome outcome = error.request().outcome();
+        if (error.isCause() && outcome != Outcome.FAILED && outcome != Outcome.BACKGROUND) {
+            return " " + outcome.word();
+        }
+        return (error.calls().getTimedOut() ? " timed out" : " failed")
+                + (outcome == Outcome.HANDLED ? " (handled)" : "");
+    }
+}

@@ -1,0 +1,199 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
+
+import com.google.common.collect.Lists;
+import com.google.common.collect.Multimaps;
+
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.names.Masks;
+import io.tempo.core.names.Operations;
+import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.traceql.metrics.Series;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.errors.FieldShares;
+import io.tempo.querier.diagnosis.population.AttributeSampler;
+import io.tempo.querier.diagnosis.population.Population;
+import io.tempo.querier.frontend.PageQueries.Located;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * How often each value of each field occurs in the spans of one operation, in a uniform sample of
+ * each side of a comparison.
+ *
+ * @param query TraceQL for its spans
+ */
+public record OperationValues(
+        String service, String operation, String query, List<Field> current, List<Field> baseline) {
+
+    private static final int MAX_OPERATIONS = 6;
+    private static final int TRACES = 1000;
+
+    /** A value that is not among so many most frequent ones has a share of at most 2%. */
+    private static final int MAX_VALUES = 50;
+
+    private static final String META_TYPE = "__meta_type";
+
+    /** One {@code compare()} counts two sets of spans. */
+    private static final List<String> GROUPS = List.of("selection", "baseline");
+
+    /**
+     * A field, by its name in {@code compare()}.
+     *
+     * @param spans those that have it
+     * @param values the most frequent ones
+     */
+    public record Field(String key, long spans, List<Value> values) {}
+
+    /**
+     * A value of a field.
+     *
+     * @param literal in TraceQL syntax; null for lists and the like, which cannot be compared
+     */
+    public record Value(String value, String literal, long spans) {}
+
+    /**
+     * Counts the operations of some calls and the entry spans above them, which have the request's
+     * parameters; if both sides have none of these, the busiest roots.
+     */
+    static List<OperationValues> of(
+            ComparedSamples sides,
+            CallTree tree,
+            List<CallNode> leading,
+            UnaryOperator<String> services,
+            List<String> warnings)
+            throws InterruptedException {
+        List<CallNode> calls = callsAround(leading);
+        if (calls.isEmpty()) {
+            calls = callsAround(tree.nodes().stream().filter(CallNode::isRoot).toList());
+        }
+        List<OperationValues> counted = new ArrayList<>();
+        for (var ofEntry :
+                Multimaps.index(calls, call -> entryOf(call).operation()).asMap().entrySet()) {
+            List<Located> current = sampleOf(sides.now(), ofEntry.getKey(), null);
+            List<Located> baseline = sampleOf(sides.before(), ofEntry.getKey(), sides.now());
+            List<Operation> operations =
+                    Lists.transform(List.copyOf(ofEntry.getValue()), CallNode::operation);
+            for (List<Operation> pair : Lists.partition(operations, GROUPS.size())) {
+                List<Series> now = compare(sides.now().population(), current, pair, warnings);
+                List<Series> before =
+                        compare(sides.before().population(), baseline, pair, warnings);
+                for (int i = 0; i < pair.size(); i++) {
+                    counted.add(
+                            new OperationValues(
+                                    services.apply(pair.get(i).service()),
+                                    pair.get(i).name(),
+                                    filterOf(List.of(pair.get(i))),
+                                    fieldsIn(now, GROUPS.get(i)),
+                                    fieldsIn(before, GROUPS.get(i))));
+                }
+            }
+        }
+        return counted;
+    }
+
+    /** Of the calls, their entries and their roots, those on both sides; each operation once. */
+    private static List<CallNode> callsAround(List<CallNode> leading) {
+        Map<List<String>, CallNode> calls = new LinkedHashMap<>();
+        for (CallNode first : leading) {
+            for (CallNode call : List.of(first, entryOf(first), first.root())) {
+                if (!call.allVisits(CURRENT).isEmpty() && !call.allVisits(BASELINE).isEmpty()) {
+                    calls.putIfAbsent(
+                            List.of(call.operation().service(), call.operation().name()), call);
+                }
+            }
+        }
+        return calls.values().stream().limit(MAX_OPERATIONS).toList();
+    }
+
+    private static CallNode entryOf(CallNode call) {
+        return call.isRoot()
+                        || !call.parent().operation().service().equals(call.operation().service())
+                ? call
+                : entryOf(call.parent());
+    }
+
+    /**
+     * A uniform sample of the traces of a side that pass an entry operation.
+     *
+     * @param other the side whose traces are left out; null for none
+     */
+    private static List<Located> sampleOf(
+            SampledRequests side, Operation entry, SampledRequests other)
+            throws InterruptedException {
+        Population population = side.population();
+        AttributeSampler.Picked traces =
+                new AttributeSampler(population).withAny(List.of(entry), TRACES);
+        boolean overlaps =
+                other != null && other.population().selection().overlaps(population.selection());
+        return (overlaps ? traces.without(other.population()) : traces).traces();
+    }
+
+    private static List<Series> compare(
+            Population side, List<Located> traces, List<Operation> pair, List<String> warnings)
+            throws InterruptedException {
+        if (traces.isEmpty()) {
+            return List.of();
+        }
+        String query =
+                "%s | compare(%s, %d)"
+                        .formatted(filterOf(pair), filterOf(pair.subList(0, 1)), MAX_VALUES);
+        var answer = side.session().metrics(query, side.selection().instant(), traces);
+        warnings.addAll(answer.warnings());
+        return answer.series();
+    }
+
+    private static String filterOf(List<Operation> operations) {
+        return operations.stream()
+                .map(one -> Operations.condition(one.service(), one.name()))
+                .map(condition -> operations.size() > 1 ? "(" + condition + ")" : condition)
+                .collect(Collectors.joining(" || ", "{ ", " }"));
+    }
+
+    private static List<Field> fieldsIn(List<Series> series, String group) {
+        Map<String, Long> totals = new TreeMap<>();
+        Map<String, List<Value>> values = new HashMap<>();
+        for (Series one : series) {
+            String type = KeyValues.text(one.labels(), META_TYPE);
+            long spans = Math.round(one.values()[0]);
+            for (KeyValue label : one.labels()) {
+                if (label.getKey().equals(META_TYPE) || spans == 0) {
+                    continue;
+                }
+                if (type.equals(group)) {
+                    values.computeIfAbsent(label.getKey(), _ -> new ArrayList<>())
+                            .add(valueOf(label, spans));
+                } else if (type.equals(group + "_total")) {
+                    totals.put(label.getKey(), spans);
+                }
+            }
+        }
+        return totals.keySet().stream()
+                .map(key -> new Field(key, totals.get(key), values.getOrDefault(key, List.of())))
+                .toList();
+    }
+
+    private static Value valueOf(KeyValue label, long spans) {
+        AnyValue value = label.getValue();
+        String text = FieldShares.textOf(value);
+        boolean isKeyword = label.getKey().matches("(span:)?(kind|status)");
+        return new Value(
+                text,
+                switch (value.getValueCase()) {
+                    case STRING_VALUE -> isKeyword ? text : Masks.literal(text);
+                    case INT_VALUE, DOUBLE_VALUE, BOOL_VALUE -> text;
+                    default -> null;
+                },
+                spans);
+    }
+}

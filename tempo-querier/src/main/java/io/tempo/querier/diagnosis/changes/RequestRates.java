@@ -1,0 +1,97 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
+
+import io.tempo.core.counts.Stratum;
+import io.tempo.core.counts.Tally;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.changes.CountedCalls.Both;
+import io.tempo.querier.diagnosis.changes.Difference.Kind;
+import io.tempo.querier.diagnosis.statistics.RankScore;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds root operations that are requested much more or less often than at another time. */
+final class RequestRates {
+
+    /** Traffic varies, so only this factor is a change. */
+    private static final double MIN_FACTOR = 3;
+
+    /** Standard deviations; many, because requests come in bursts. */
+    private static final double SIGNIFICANT = 6;
+
+    /** Below that of most changes within requests. */
+    private static final double IMPORTANCE = 0.01;
+
+    private RequestRates() {}
+
+    static List<Difference> in(ComparedSamples sides, CallTree tree) throws InterruptedException {
+        SampledRequests current = sides.now();
+        SampledRequests baseline = sides.before();
+        double now = minutes(sides, sides.current(), current);
+        double then = minutes(sides, sides.baseline(), baseline);
+        if (now <= 0 || then <= 0) {
+            return List.of();
+        }
+        List<Difference> found = new ArrayList<>();
+        for (CallNode root : tree.nodes().stream().filter(CallNode::isRoot).toList()) {
+            // A sample may lack an operation that its side has counted.
+            Optional<Both> counted =
+                    sides.counts()
+                            .of(root)
+                            .map(CountedCalls.Calls::spans)
+                            .filter(spans -> spans.before() + spans.now() > 0);
+            double later = counted.map(Both::now).orElse(root.totalRequests(CURRENT));
+            double earlier = counted.map(Both::before).orElse(root.totalRequests(BASELINE));
+            // A root that one side has drawn only for a rare error says nothing about its others.
+            double seen =
+                    counted.isPresent()
+                            ? 1 / root.adjustedCount()
+                            : Math.min(
+                                    share(root, CURRENT, current), share(root, BASELINE, baseline));
+            double before = earlier / then;
+            double after = later / now;
+            if (Math.abs(RankScore.growth(seen * later, seen * earlier, now / then)) >= SIGNIFICANT
+                    && Figures.differ(before, after, MIN_FACTOR)) {
+                found.add(
+                        new Difference(
+                                after > before ? Kind.MORE_CALLS : Kind.FEWER_CALLS,
+                                List.of(root),
+                                root.operation().service(),
+                                Figures.change(before, after) + " requests a minute",
+                                before,
+                                after,
+                                0,
+                                IMPORTANCE * Figures.gap(before, after),
+                                Visit.typical(root.visits(CURRENT))));
+            }
+        }
+        return found;
+    }
+
+    /** The share of the requests that was drawn. */
+    private static double share(CallNode root, CallNode.Side side, SampledRequests traffic) {
+        return root.requests(side) > 0
+                ? root.requests(side) / root.totalRequests(side)
+                : Math.max(1, traffic.size().traces()) / Math.max(1, traffic.requests());
+    }
+
+    /** The time range of a side, cut at the present; the earlier one also where its data begins. */
+    private static double minutes(ComparedSamples sides, Selection side, SampledRequests traffic)
+            throws InterruptedException {
+        long start = side.startSeconds();
+        long end = Math.min(side.endSeconds(), sides.session().now().getEpochSecond());
+        if (start == Math.min(sides.current().startSeconds(), sides.baseline().startSeconds())) {
+            start =
+                    traffic.population().countTable().of(Stratum.Kind.TRACE).values().stream()
+                            .mapToLong(Tally::firstSecond)
+                            .min()
+                            .orElse(end);
+        }
+        return (end - start) / 60.0;
+    }
+}

@@ -1,0 +1,87 @@
+package io.tempo.querier.diagnosis.changes;
+
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.SetMultimap;
+import com.google.common.collect.Sets;
+
+import io.tempo.core.names.Statements;
+import io.tempo.core.tempopb.TraceCall;
+import io.tempo.querier.diagnosis.WeightedTrace;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A query is named by its statement, which a release may rewrite. Where an operation has lost one
+ * statement and gained one with the same table or verb, the two are compared as one query.
+ */
+final class RewrittenSql {
+
+    private static final Pattern VERB = Pattern.compile("(\\S+)()");
+    private static final Pattern VERB_AND_TABLE =
+            Pattern.compile("(?is)(\\S+)(?:.*?\\s(?:from|into))?\\s([^\\s(]+)");
+
+    private final Map<Query, String> successors = new HashMap<>();
+
+    private record Query(String service, String statement) {}
+
+    private record Place(String service, String parent, String peer, String kind) {}
+
+    RewrittenSql(Collection<WeightedTrace> current, Collection<WeightedTrace> baseline) {
+        for (Pattern likeness : List.of(VERB, VERB_AND_TABLE)) {
+            pair(queriesOf(current, likeness), queriesOf(baseline, likeness));
+        }
+    }
+
+    private void pair(SetMultimap<Place, Query> now, SetMultimap<Place, Query> before) {
+        Set<Query> remaining = Set.copyOf(now.values());
+        for (Place place : before.keySet()) {
+            Set<Query> lost = Sets.difference(before.get(place), remaining);
+            Set<Query> gained = Sets.difference(now.get(place), before.get(place));
+            if (lost.size() == 1 && gained.size() == 1) {
+                successors.put(
+                        Iterables.getOnlyElement(lost),
+                        Iterables.getOnlyElement(gained).statement());
+            }
+        }
+    }
+
+    /** The call under the name that it has on the current side. */
+    TraceCall asNow(TraceCall call) {
+        String successor = successors.get(new Query(call.getServiceName(), call.getName()));
+        return successor == null ? call : call.toBuilder().setName(successor).build();
+    }
+
+    private static SetMultimap<Place, Query> queriesOf(
+            Collection<WeightedTrace> requests, Pattern likeness) {
+        Map<String, String> kinds = new HashMap<>();
+        SetMultimap<Place, Query> queries = HashMultimap.create();
+        for (WeightedTrace request : requests) {
+            List<TraceCall> calls = request.calls();
+            for (TraceCall call : calls) {
+                String kind = kinds.computeIfAbsent(call.getName(), name -> kindOf(name, likeness));
+                if (!kind.isEmpty() && call.getParent() > 0) {
+                    String parent = calls.get(call.getParent() - 1).getName();
+                    queries.put(
+                            new Place(call.getServiceName(), parent, call.getPeer(), kind),
+                            new Query(call.getServiceName(), call.getName()));
+                }
+            }
+        }
+        return queries;
+    }
+
+    private static String kindOf(String name, Pattern likeness) {
+        Matcher parts = likeness.matcher(name);
+        return Statements.isIn(name) && parts.lookingAt()
+                ? (parts.group(1) + " " + parts.group(2)).toUpperCase(Locale.ROOT)
+                : "";
+    }
+}

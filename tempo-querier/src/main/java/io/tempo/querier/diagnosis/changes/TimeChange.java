@@ -1,0 +1,194 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
+
+import com.google.common.primitives.Doubles;
+
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.statistics.RankScore;
+import io.tempo.querier.diagnosis.statistics.RatioScore;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.DoubleStream;
+
+/** Tests whether a time of an operation changed: its median, or its share of slow calls. */
+final class TimeChange {
+
+    /** The time of a call that is compared. */
+    enum Measure {
+        SELF,
+        /** From the end of a producer's span to the start of its consumer's. */
+        QUEUED;
+
+        double of(Visit visit) {
+            return this == SELF ? visit.selfMillisPerCall() : visit.queuedMillisPerCall();
+        }
+    }
+
+    private static final double MIN_FACTOR = 1.5;
+
+    /** A smaller factor is enough if the request changes by this share. */
+    private static final double LARGE_SHARE_OF_REQUEST = 0.2;
+
+    /** A change must be this share of the request; and so long, unless it doubles the request. */
+    private static final double MIN_SHARE_OF_REQUEST = 0.03;
+
+    private static final double MIN_MILLIS = 5;
+
+    /** A call is slow if it takes this many times the median of both sides. */
+    private static final double SLOW_FACTOR = 3;
+
+    private static final int MIN_SLOW_CALLS = 3;
+
+    private final OperationNodes nodes;
+    private final Measure measure;
+    private final boolean needsProof;
+    private final double before;
+    private final RankScore ranks = new RankScore();
+    private final RatioScore ratios = new RatioScore();
+
+    private TimeChange(OperationNodes nodes, Measure measure, boolean needsProof) {
+        this.measure = measure;
+        this.needsProof = needsProof;
+        this.nodes = nodes;
+        this.before = nodes.mean(node -> Figures.median(times(node, BASELINE)));
+        for (CallNode node : nodes.nodes()) {
+            ranks.add(times(node, CURRENT), times(node, BASELINE));
+            ratios.add(times(node, CURRENT), times(node, BASELINE));
+        }
+    }
+
+    /** The change of an operation's pooled nodes, if chance does not explain it. */
+    static Optional<Difference> of(OperationNodes operation, Measure measure) {
+        return find(operation, measure, true);
+    }
+
+    /** The change, if there probably is one: no finding, but a hint at whose fault another is. */
+    static Optional<Difference> likely(OperationNodes operation) {
+        return find(operation, Measure.SELF, false);
+    }
+
+    private static Optional<Difference> find(
+            OperationNodes operation, Measure measure, boolean needsProof) {
+        Predicate<CallNode> hasTime =
+                node -> node.sum(CURRENT, measure::of) + node.sum(BASELINE, measure::of) > 0;
+        OperationNodes nodes =
+                operation
+                        .where(node -> node.isOnBothSides(1))
+                        .where(node -> measure == Measure.SELF || hasTime.test(node));
+        if (nodes.requests(CURRENT) < 2) {
+            return Optional.empty();
+        }
+        TimeChange change = new TimeChange(nodes, measure, needsProof);
+        return change.ofMedian().or(change::ofSlowCalls);
+    }
+
+    private Optional<Difference> ofMedian() {
+        double[] shifts = nodes.nodes().stream().flatMapToDouble(this::shifts).toArray();
+        double after = Math.max(0, before + Figures.median(shifts));
+        double large = Math.max(MIN_MILLIS, LARGE_SHARE_OF_REQUEST * nodes.requestMillis());
+        boolean isLarge =
+                Figures.differ(before, after, MIN_FACTOR)
+                        || (measure == Measure.SELF
+                                && Math.abs(after - before) * calls(BASELINE) >= large);
+        if (!isLarge || !isConfirmed(ranks, after - before)) {
+            return Optional.empty();
+        }
+        List<Visit> examples = nodes.nodes().getFirst().visits(CURRENT);
+        return difference(after, 1, Figures.gap(before, after), "", examples);
+    }
+
+    private DoubleStream shifts(CallNode node) {
+        double usual = Figures.median(times(node, BASELINE));
+        return Arrays.stream(times(node, CURRENT)).map(time -> time - usual);
+    }
+
+    private Optional<Difference> ofSlowCalls() {
+        RankScore test = new RankScore();
+        List<Visit> slow = new ArrayList<>();
+        double expected = 0;
+        for (CallNode node : nodes.nodes()) {
+            // A limit that was taken from the baseline alone would favour it.
+            double[] both = Doubles.concat(times(node, BASELINE), times(node, CURRENT));
+            double limit = SLOW_FACTOR * Figures.median(both);
+            Predicate<Visit> isSlow = visit -> measure.of(visit) > limit;
+            test.add(node.flags(CURRENT, isSlow), node.flags(BASELINE, isSlow));
+            expected += node.share(BASELINE, isSlow) * node.requests(CURRENT);
+            node.visits(CURRENT).stream().filter(isSlow).forEach(slow::add);
+        }
+        double after = Visit.typical(slow, measure::of).map(measure::of).orElse(0.0);
+        if (slow.size() < Math.max(MIN_SLOW_CALLS, 2 * expected)
+                || after < SLOW_FACTOR * before
+                || !isConfirmed(test, 1)) {
+            return Optional.empty();
+        }
+        double requests = nodes.requests(CURRENT);
+        String when =
+                " in %s of the requests (before: %s)"
+                        .formatted(
+                                Figures.percent(slow.size() / requests),
+                                Figures.percent(expected / requests));
+        double share = (slow.size() - expected) / requests;
+        return difference(after, share, Figures.gap(expected, slow.size()), when, slow);
+    }
+
+    /** Ranks alone cannot confirm a change of a few calls, however large it is. */
+    private boolean isConfirmed(RankScore test, double direction) {
+        return test.confirms(direction, nodes.tests())
+                || (test.suggests(direction)
+                        && (!needsProof || ratios.confirms(direction, nodes.tests())));
+    }
+
+    /**
+     * The difference, if it matters to a request.
+     *
+     * @param share of the requests that it concerns
+     * @param clarity from 0 to 1: a tenfold figure is more likely a fault than a doubled one
+     */
+    private Optional<Difference> difference(
+            double after, double share, double clarity, String when, List<Visit> examples) {
+        double delta = (after - before) * calls(CURRENT) * share;
+        if (Math.abs(delta) < Math.min(MIN_MILLIS, nodes.requestMillis())
+                || nodes.shareOfRequest(delta) < MIN_SHARE_OF_REQUEST) {
+            return Optional.empty();
+        }
+        double importance =
+                nodes.shareOfRequest(delta)
+                        * clarity
+                        * nodes.reach(node -> node.totalRequests(CURRENT));
+        return Optional.of(
+                new Difference(
+                        delta > 0 ? Difference.Kind.SLOWER : Difference.Kind.FASTER,
+                        nodes.members(),
+                        nodes.service(),
+                        Figures.duration(before) + " → " + Figures.duration(after) + where() + when,
+                        before,
+                        after,
+                        delta,
+                        delta > 0 ? importance : importance * Difference.HARMLESS,
+                        Visit.typical(examples, measure::of)));
+    }
+
+    private double calls(CallNode.Side side) {
+        return nodes.mean(node -> node.sum(side, Visit::count) / node.requests(side));
+    }
+
+    private String where() {
+        if (measure == Measure.QUEUED) {
+            return " of waiting in the queue";
+        }
+        if (nodes.first().operation().isEdge()) {
+            return " between the services";
+        }
+        return nodes.first().children().isEmpty() ? "" : " of self time";
+    }
+
+    private double[] times(CallNode node, CallNode.Side side) {
+        return node.values(side, measure::of);
+    }
+}

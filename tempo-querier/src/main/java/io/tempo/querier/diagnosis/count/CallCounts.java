@@ -1,0 +1,225 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.calls.CallTarget;
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.tracerows.BoundarySpan;
+import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.index.tracerows.TraceRows;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.traceql.SpanKind;
+
+import java.io.IOException;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** The calls and the requests of each service, with their durations. Not thread-safe. */
+public final class CallCounts {
+    private static final int GROUP_BYTES = 200;
+    private static final String UNKNOWN = new CallTarget(CallTarget.Kind.EXTERNAL, "", "").text();
+
+    private final Map<Group, Histogram> groups = new HashMap<>();
+
+    /**
+     * Spans that are counted together.
+     *
+     * @param service the full name of their own service
+     * @param call what they stand for. Without a target, they are the requests of their service:
+     *     server and consumer spans, and roots that are no calls
+     * @param weight how many each stands for. A negative one takes back calls that a part has
+     *     counted as unanswered, and that another part answers
+     */
+    public record Group(String service, SpanType.Call call, double weight) {
+        public boolean isRequest() {
+            return call.target().isEmpty();
+        }
+    }
+
+    /** The durations of each group. */
+    public Map<Group, Histogram> groups() {
+        return Collections.unmodifiableMap(groups);
+    }
+
+    private Histogram of(Group group) {
+        return groups.computeIfAbsent(group, _ -> new Histogram());
+    }
+
+    /** Adds the counts of other spans. */
+    public void add(CallCounts other) {
+        other.groups.forEach((group, durations) -> durations.forEach(of(group)::add));
+    }
+
+    /** A counter for the spans of some rows, each of which stands for so many stored ones. */
+    Counter counter(TraceRows rows, double weight) {
+        return new Counter(rows, weight);
+    }
+
+    /** Counts spans by the numbers of their types. */
+    final class Counter {
+        private final TraceRows rows;
+        private final double weight;
+        private final boolean[] isKnown;
+        private final Histogram[] calls;
+        private final Histogram[] requests;
+
+        private Counter(TraceRows rows, double weight) {
+            this.rows = rows;
+            this.weight = weight;
+            isKnown = new boolean[rows.spanTypeCount()];
+            calls = new Histogram[isKnown.length];
+            requests = new Histogram[isKnown.length];
+        }
+
+        void add(int type, int duration) {
+            if (!isKnown[type]) {
+                learn(type);
+            }
+            if (calls[type] != null) {
+                calls[type].add(duration, 1);
+            }
+            if (requests[type] != null) {
+                // Nobody asks for the durations of requests.
+                requests[type].add(0, 1);
+            }
+        }
+
+        private void learn(int number) {
+            isKnown[number] = true;
+            SpanType type = rows.spanType(number);
+            double each = weight * type.adjustedCount();
+            if (type.call() != null) {
+                calls[number] = of(new Group(type.service(), type.call(), each));
+            }
+            if (type.isEntry() && type.kind() != SpanKind.CLIENT) {
+                SpanType.Call none = new SpanType.Call("", "", type.outcome());
+                requests[number] = of(new Group(type.service(), none, each));
+            }
+        }
+    }
+
+    /**
+     * Corrects the counts of the parts of split traces, by the rules of {@link Calls}. An orphan of
+     * another service than its parent stands for a call, and its parent no longer does.
+     *
+     * @param weight how many stored traces each of them stands for
+     */
+    public void addLinks(FragmentJoin join, CountPlan plan, double weight) {
+        Map<String, CallTarget> targets = new HashMap<>();
+        for (int trace = 0; trace < join.size(); trace++) {
+            if (!join.isSplit(trace)) {
+                continue;
+            }
+            OrphanParents boundarySpans = new OrphanParents(join.fragments(trace));
+            Set<BoundarySpan> answered = new HashSet<>();
+            for (OrphanParents.Orphan orphan : boundarySpans.orphans()) {
+                BoundarySpan parent = boundarySpans.parentOf(orphan);
+                if (parent == null) {
+                    continue;
+                }
+                SpanType.Call own = parent.type().call();
+                CallTarget target =
+                        own == null
+                                ? null
+                                : targets.computeIfAbsent(own.target(), CallTarget::parse);
+                boolean isOpen = target != null && target.kind() != CallTarget.Kind.SERVICE;
+                if (plan.covers(orphan.span().second())) {
+                    addAnswer(parent.type(), isOpen ? target : null, orphan.span(), weight);
+                    SpanType child = orphan.span().type();
+                    // The only span of a sidecar is no call of its own unless it names a target.
+                    if (child.call() != null
+                            && child.call().target().equals(UNKNOWN)
+                            && !child.service().equals(parent.type().service())) {
+                        takeBack(orphan.span(), weight);
+                    }
+                }
+                if (isOpen
+                        && answers(orphan.span().type(), parent.type())
+                        && plan.covers(parent.second())
+                        && answered.add(parent)) {
+                    takeBack(parent, weight);
+                }
+            }
+        }
+    }
+
+    private static boolean answers(SpanType child, SpanType parent) {
+        return !child.service().equals(parent.service())
+                || ((child.kind() == SpanKind.SERVER || child.kind() == SpanKind.CLIENT)
+                        && (child.hasError() || !parent.hasError()));
+    }
+
+    /** Counts the call that a span stands for, if it has another service than its parent. */
+    private void addAnswer(SpanType parent, CallTarget named, BoundarySpan span, double weight) {
+        SpanType child = span.type();
+        if (child.service().equals(parent.service())) {
+            return;
+        }
+        boolean parentIsWorse =
+                parent.isOutgoing()
+                        && (!child.hasError() || parent.outcome() == SpanOutcome.FAILED);
+        // A producer names its broker, which is no address of the consumer.
+        boolean hasAddress = parent.kind() == SpanKind.CLIENT;
+        CallTarget target =
+                new CallTarget(
+                        CallTarget.Kind.SERVICE,
+                        !hasAddress ? "" : named != null ? named.name() : parent.peer(),
+                        hasAddress && named != null ? named.rpcService() : "");
+        SpanType.Call call =
+                new SpanType.Call(
+                        parent.service(),
+                        target.text(),
+                        (parentIsWorse ? parent : child).outcome());
+        of(new Group(child.service(), call, weight * child.adjustedCount()))
+                .add(span.duration(), 1);
+    }
+
+    private void takeBack(BoundarySpan span, double weight) {
+        SpanType type = span.type();
+        SpanType.Call call = type.call();
+        double each = weight * type.adjustedCount();
+        of(new Group(type.service(), call, -each)).add(span.duration(), 1);
+        // The only span of a proxy still answers the call of its own parent.
+        if (!call.parentService().isEmpty() && !call.parentService().equals(type.service())) {
+            String proxy = new CallTarget(CallTarget.Kind.SERVICE, "", "").text();
+            SpanType.Call answer = new SpanType.Call(call.parentService(), proxy, call.outcome());
+            of(new Group(type.service(), answer, each)).add(span.duration(), 1);
+        }
+    }
+
+    /** Heap bytes, about. */
+    public long memoryBytes() {
+        return groups.values().stream().mapToLong(one -> GROUP_BYTES + one.memoryBytes()).sum();
+    }
+
+    void write(PageOutput out) {
+        out.writeVarint(groups.size());
+        groups.forEach(
+                (group, durations) -> {
+                    out.writeText(group.service);
+                    out.writeText(group.call.parentService());
+                    out.writeText(group.call.target());
+                    out.writeVarint(group.call.outcome().ordinal());
+                    out.writeDouble(group.weight);
+                    durations.write(out);
+                });
+    }
+
+    static CallCounts read(PageInput in) throws IOException {
+        CallCounts counts = new CallCounts();
+        SpanOutcome[] outcomes = SpanOutcome.values();
+        for (int left = in.readCount(); left > 0; left--) {
+            String service = in.readText();
+            SpanType.Call call =
+                    new SpanType.Call(
+                            in.readText(),
+                            in.readText(),
+                            outcomes[in.readVarint(outcomes.length - 1)]);
+            counts.of(new Group(service, call, in.readDouble())).read(in);
+        }
+        return counts;
+    }
+}

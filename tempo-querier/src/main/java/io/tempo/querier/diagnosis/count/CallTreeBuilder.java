@@ -1,0 +1,270 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.cause.Verdict;
+import io.tempo.core.index.tracerows.Durations;
+import io.tempo.core.index.tracerows.ErrorRow;
+import io.tempo.core.index.tracerows.SpanRows;
+import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.index.tracerows.TraceRows;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.tempopb.TraceCall;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.core.tempopb.TraceRequest;
+import io.tempo.core.traceql.SpanKind;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.stream.IntStream;
+
+/**
+ * Makes the call tree of a drawn trace from the rows of its spans. Spans with the same operation on
+ * the same path from the root are added up, so a loop is one entry. Parents come before their
+ * children. Of a tree with more than {@link TraceDetails#MAX_CALLS} entries the deepest are left
+ * out. Only an entry in which an error began has the id of its span; the others have a {@linkplain
+ * SpanRows#shortId short} one.
+ */
+public final class CallTreeBuilder {
+    private static final long SECOND = 1_000_000_000;
+    private static final int DESCRIBED_ERRORS = 10;
+
+    private final CountedTrace trace;
+    private final List<Node> nodes = new ArrayList<>();
+    private final List<Node> tops = new ArrayList<>();
+    private final Map<Integer, ErrorRow> origins = new HashMap<>();
+    private final List<TraceCall.Builder> calls = new ArrayList<>();
+    private final Map<Path, Integer> numbers = new HashMap<>();
+    private boolean isComplete = true;
+    private boolean isNamed;
+
+    /** A part of a drawn trace, whose spans begin at a row of some {@link SpanRows}. */
+    public record Fragment(TraceRows rows, int row, SpanRows spans, int firstSpan) {
+        /** The part as a whole trace. */
+        public CountedTrace asWhole() {
+            return new WholeTrace(rows, row);
+        }
+    }
+
+    /** The parent is a position in {@link #calls} plus one, or 0. */
+    private record Path(int parent, String service, String name, String peer, String callee) {}
+
+    private static final class Node {
+        final List<Node> children = new ArrayList<>(0);
+        SpanType type;
+        int id;
+        int missingParent;
+        long startNanos;
+        long durationNanos;
+        long totalNanos;
+        long selfNanos;
+        Node parent;
+        int entry;
+    }
+
+    private CallTreeBuilder(CountedTrace trace) {
+        this.trace = trace;
+        trace.errors()
+                .reversed()
+                .forEach(error -> origins.put(SpanRows.shortId(error.spanId()), error));
+    }
+
+    /** The trace as a search with details would find it, with its call tree and without spans. */
+    public static TraceMatch of(TraceId id, CountedTrace trace, List<Fragment> fragments) {
+        CallTreeBuilder tree = new CallTreeBuilder(trace);
+        fragments.forEach(tree::addNodes);
+        tree.linkOrphans();
+        tree.addCalls();
+        return tree.toMatch(id);
+    }
+
+    private void addNodes(Fragment fragment) {
+        SpanRows spans = fragment.spans;
+        int from = fragment.firstSpan;
+        int to = from + fragment.rows.spanCount(fragment.row);
+        long firstSecond = IntStream.range(from, to).mapToLong(spans::second).min().orElse(0);
+        long start =
+                (fragment.rows.second(fragment.row) + firstSecond) * SECOND
+                        + (from < to ? spans.nanosInSecond(from) : 0);
+        Map<Integer, Integer> missing = new HashMap<>();
+        fragment.rows
+                .boundarySpans(fragment.row)
+                .forEach(orphan -> missing.put(orphan.id(), orphan.parentId()));
+        int base = nodes.size() - from;
+        for (int span = from; span < to; span++) {
+            Node node = new Node();
+            node.type = fragment.rows.spanType(spans.type(span));
+            node.id = spans.id(span);
+            node.missingParent = spans.parent(span) < 0 ? missing.getOrDefault(node.id, 0) : 0;
+            node.startNanos = start + spans.offsetNanos(span);
+            node.durationNanos = Durations.nanosOf(spans.duration(span));
+            node.totalNanos = spans.totalNanos(span);
+            node.selfNanos = spans.selfNanos(span);
+            nodes.add(node);
+        }
+        for (int span = from; span < to; span++) {
+            nodes.get(base + span).parent =
+                    spans.parent(span) < 0 ? null : nodes.get(base + spans.parent(span));
+        }
+    }
+
+    /** A span whose parent is missing becomes a child of the root, or a root if there is none. */
+    private void linkOrphans() {
+        nodes.sort(Comparator.comparingLong(node -> node.startNanos));
+        Node root = nodes.stream().filter(node -> node.type.isRoot()).findFirst().orElse(null);
+        Map<Integer, Node> byId = new HashMap<>();
+        Map<Integer, Node> clients = new HashMap<>();
+        for (Node node : nodes) {
+            byId.merge(node.id, node, (a, b) -> b.type.kind() == SpanKind.SERVER ? b : a);
+            if (node.type.kind() == SpanKind.CLIENT) {
+                clients.put(node.id, node);
+            }
+        }
+        for (Node node : nodes) {
+            if (node.missingParent != 0) {
+                // With Zipkin, a client and its server share one id.
+                Node client = node.type.kind() == SpanKind.SERVER ? clients.get(node.id) : null;
+                Node parent = client != null ? client : byId.get(node.missingParent);
+                isComplete &= parent != null;
+                node.parent = parent != null ? parent : root;
+                if (node.parent != null && node.type.kind() != SpanKind.CONSUMER) {
+                    node.parent.selfNanos = Math.max(0, node.parent.selfNanos - node.durationNanos);
+                }
+            }
+            (node.parent == null ? tops : node.parent.children).add(node);
+        }
+        tops.sort(Comparator.comparing(node -> !node.type.equals(trace.top())));
+    }
+
+    private void addCalls() {
+        Queue<Node> pending = new ArrayDeque<>(tops);
+        while (!pending.isEmpty()) {
+            Node next = pending.remove();
+            if (add(next)) {
+                pending.addAll(next.children);
+            }
+        }
+    }
+
+    /** Returns whether there was room for the span's entry. */
+    private boolean add(Node node) {
+        SpanType type = node.type;
+        int parent = node.parent == null ? 0 : node.parent.entry;
+        Path path = new Path(parent, type.service(), type.operation(), type.peer(), callee(node));
+        if (!numbers.containsKey(path)) {
+            if (calls.size() == TraceDetails.MAX_CALLS) {
+                return false;
+            }
+            boolean namesRequest = !isNamed && type.equals(trace.name());
+            isNamed |= namesRequest;
+            calls.add(
+                    TraceCall.newBuilder()
+                            .setParent(parent)
+                            .setServiceName(path.service())
+                            .setName(path.name())
+                            .setPeer(path.peer())
+                            .setCallee(path.callee())
+                            .setNamesRequest(namesRequest)
+                            .setSpanID(Integer.toUnsignedLong(node.id))
+                            .setOffsetNanos(node.startNanos - tops.getFirst().startNanos));
+            numbers.put(path, calls.size());
+        }
+        node.entry = numbers.get(path);
+        TraceCall.Builder call = calls.get(node.entry - 1);
+        call.setCount(call.getCount() + 1)
+                .setFailed(call.getFailed() + (type.hasError() ? 1 : 0))
+                .setRefused(call.getRefused() + (type.outcome() == SpanOutcome.REFUSED ? 1 : 0))
+                .setTotalNanos(call.getTotalNanos() + node.totalNanos)
+                .setSelfNanos(call.getSelfNanos() + node.selfNanos);
+        Node producer = node.parent;
+        if (type.kind() == SpanKind.CONSUMER
+                && producer != null
+                && producer.type.kind() == SpanKind.PRODUCER) {
+            long queued = node.startNanos - producer.startNanos - producer.durationNanos;
+            call.setQueuedNanos(call.getQueuedNanos() + Math.max(0, queued));
+        }
+        ErrorRow error = type.hasError() ? origins.get(node.id) : null;
+        if (error != null && !call.getCause()) {
+            call.setOrigin(true)
+                    .setCause(error.has(Verdict.Trait.CAUSE))
+                    .setTimedOut(!error.type().fields().getWaitingFor().isEmpty())
+                    .setSpanID(error.spanId());
+        }
+        return true;
+    }
+
+    /** The service whose span answers a call; "" if the span is no call, or there is none. */
+    private static String callee(Node node) {
+        String service = node.type.service();
+        // Without kinds, a call is a span in the middle of a service that only leads to another.
+        boolean isCall =
+                node.type.isOutgoing()
+                        || (node.type.kind() == SpanKind.UNSPECIFIED
+                                && node.children.size() == 1
+                                && node.parent != null
+                                && node.parent.type.service().equals(service));
+        for (int i = 0; isCall && i < node.children.size(); i++) {
+            SpanType child = node.children.get(i).type;
+            if (child.kind() == SpanKind.SERVER || !child.service().equals(service)) {
+                return child.service();
+            }
+        }
+        return "";
+    }
+
+    private TraceMatch toMatch(TraceId id) {
+        SpanType top = trace.top();
+        long start = nodes.isEmpty() ? 0 : nodes.getFirst().startNanos;
+        long end =
+                nodes.stream().mapToLong(one -> one.startNanos + one.durationNanos).max().orElse(0);
+        TraceRequest.Builder request =
+                TraceRequest.newBuilder()
+                        .setBackground(trace.isBackground())
+                        .setIncomplete(!isComplete)
+                        .setStartTimeUnixNano(tops.isEmpty() ? start : tops.getFirst().startNanos)
+                        .setDurationNanos(tops.isEmpty() ? 0 : tops.getFirst().durationNanos)
+                        .setAdjustedCount(top.adjustedCount() > 1 ? top.adjustedCount() : 0);
+        if (!top.isRoot()) {
+            request.setServiceName(top.service()).setName(top.operation());
+        }
+        SpanType name = trace.name();
+        if (name != null) {
+            request.setOperationServiceName(name.service()).setOperation(name.operation());
+        }
+        List<ErrorRow> errors = trace.errors();
+        int causes = !errors.isEmpty() && errors.getFirst().has(Verdict.Trait.CAUSE) ? 1 : 0;
+        List<TraceCause> described =
+                errors.stream().limit(DESCRIBED_ERRORS).map(CallTreeBuilder::describe).toList();
+        return new TraceMatch(
+                id,
+                top.service(),
+                top.operation(),
+                start,
+                end - start,
+                List.of(),
+                Map.of(),
+                new TraceDetails(
+                        trace.outcome(),
+                        request.build(),
+                        described.stream().limit(causes).findFirst(),
+                        described.subList(causes, described.size()),
+                        errors.size() - causes,
+                        0,
+                        calls.stream().map(TraceCall.Builder::build).toList()));
+    }
+
+    private static TraceCause describe(ErrorRow error) {
+        return TraceCause.newBuilder()
+                .setSpanID(HexFormat.of().toHexDigits(error.spanId()))
+                .setMessage(error.message())
+                .setLacksRoute(error.type().fields().getLacksRoute())
+                .build();
+    }
+}

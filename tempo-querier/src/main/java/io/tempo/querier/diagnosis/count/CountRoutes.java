@@ -1,0 +1,47 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.tracerows.RouteCounter;
+import io.tempo.core.index.tracerows.SeriesList;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * Adds up the series of the routes in the selected traces. Without a filter these are the series
+ * that blocks have stored, which may reach beyond the range; a job must then have a whole block.
+ *
+ * @param stepSeconds a multiple of {@link RouteSeries#STEP_SECONDS}
+ */
+public record CountRoutes(SelectedTraces choice, int stepSeconds) implements RowsQuery {
+
+    @Override
+    public TraceRange extent() {
+        return choice.extent();
+    }
+
+    @Override
+    public void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException {
+        SeriesList routes = answer.routes(stepSeconds);
+        if (choice.filter().isEmpty()) {
+            source.addRoutes(routes);
+            return;
+        }
+        SelectedTraces.Rows rows = choice.select(source);
+        for (BitSet some : List.of(rows.whole(), rows.fragments())) {
+            if (!some.isEmpty()) {
+                double weight = some.intersects(rows.fragments()) ? choice.splitWeight() : 1;
+                RouteCounter counter = new RouteCounter(rows.traces(), weight / extent().share());
+                source.readSpans(some, RouteCounter.PAGES, counter);
+                routes.add(counter.series());
+            }
+        }
+    }
+
+    @Override
+    public void write(PageOutput out) {
+        choice.write(out);
+        out.writeVarint(stepSeconds);
+    }
+}

@@ -1,0 +1,127 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.tracerows.BoundarySpan;
+import io.tempo.core.index.tracerows.SpanCounter;
+import io.tempo.core.index.tracerows.SpanRows;
+import io.tempo.core.index.tracerows.TraceRows;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.EnumSet;
+
+/**
+ * Counts the spans of the selected traces: by operation if the plan has such kinds, and by call if
+ * that is asked for. For calls it also fetches the joints of split traces, since a call may have
+ * its ends in two parts.
+ *
+ * @param parents as {@link OrphanSpans#parents}
+ */
+public record CountSpans(
+        SelectedTraces choice, CountPlan plan, boolean withCalls, KeyBloomFilter parents)
+        implements RowsQuery {
+    @Override
+    public TraceRange extent() {
+        return choice.extent();
+    }
+
+    @Override
+    public void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException {
+        SelectedTraces.Rows rows = choice.select(source);
+        double weight = 1 / extent().share();
+        count(source, rows.traces(), rows.whole(), weight, false, answer);
+        boolean withBoundarySpans = withCalls && !parents.isEmpty();
+        count(
+                source,
+                rows.traces(),
+                rows.fragments(),
+                weight * choice.splitWeight(),
+                withBoundarySpans,
+                answer);
+    }
+
+    private void count(
+            CountedRowGroup source,
+            TraceRows traces,
+            BitSet rows,
+            double weight,
+            boolean withBoundarySpans,
+            RowsResult.Builder answer)
+            throws IOException {
+        if (rows.isEmpty()) {
+            return;
+        }
+        SpanCounter operations =
+                plan.kinds().isEmpty()
+                        ? null
+                        : new SpanCounter(answer.countTable(plan), traces, weight);
+        CallCounts.Counter calls = withCalls ? answer.calls.counter(traces, weight) : null;
+        source.readSpans(
+                rows,
+                withBoundarySpans
+                        ? EnumSet.of(SpanRows.Page.COUNTS, SpanRows.Page.IDS)
+                        : EnumSet.of(SpanRows.Page.COUNTS),
+                (row, chunk, from, to) -> {
+                    long first = traces.second(row);
+                    for (int span = from; span < to; span++) {
+                        int type = chunk.type(span);
+                        long second = first + chunk.second(span);
+                        int duration = chunk.duration(span);
+                        if (operations != null) {
+                            operations.add(type, second, duration);
+                        }
+                        if (calls != null && plan.covers(second)) {
+                            calls.add(type, duration);
+                        }
+                    }
+                    if (withBoundarySpans) {
+                        addBoundarySpans(
+                                traces,
+                                row,
+                                traces.hash(row) + source.salt(),
+                                chunk,
+                                from,
+                                to,
+                                answer);
+                    }
+                });
+        if (operations != null) {
+            operations.flush();
+        }
+    }
+
+    private void addBoundarySpans(
+            TraceRows traces,
+            int row,
+            long key,
+            SpanRows chunk,
+            int from,
+            int to,
+            RowsResult.Builder answer) {
+        answer.fragments.copyWithoutErrors(traces, row);
+        for (int span = from; span < to; span++) {
+            if (parents.mayHave(OrphanSpans.keyOf(key, chunk.id(span)))) {
+                answer.fragments.add(BoundarySpan.ofParent(traces, row, chunk, span));
+            }
+        }
+    }
+
+    @Override
+    public void write(PageOutput out) {
+        choice.write(out);
+        out.writeBytes(new CountTable(plan).toBytes());
+        out.writeByte(withCalls ? 1 : 0);
+        parents.write(out);
+    }
+
+    static CountSpans read(PageInput in) throws IOException {
+        return new CountSpans(
+                SelectedTraces.read(in),
+                RowsResult.readCountTable(in).plan(),
+                in.readByte() == 1,
+                KeyBloomFilter.read(in));
+    }
+}

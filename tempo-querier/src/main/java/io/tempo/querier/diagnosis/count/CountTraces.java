@@ -1,0 +1,100 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.tracerows.PackedColumns;
+import io.tempo.core.model.TraceId;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * Counts the selected whole traces, their requests and their errors. It also lists the parts of
+ * split traces that pass some tests, from which the query-frontend decides on these traces.
+ *
+ * @param choice its selected split traces are not known yet
+ * @param tests TraceQL searches; at most 30
+ * @param withIds whether the list has the ids of the traces
+ */
+public record CountTraces(
+        SelectedTraces choice, CountPlan plan, List<String> tests, boolean withIds)
+        implements RowsQuery {
+    /** The columns of the list. */
+    public static final int KEY = 0;
+
+    /** A bit for each test that the part passes. */
+    public static final int PASSED = 1;
+
+    public static final int ID_HIGH = 2;
+    public static final int ID_LOW = 3;
+
+    @Override
+    public TraceRange extent() {
+        return choice.extent();
+    }
+
+    @Override
+    public void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException {
+        SelectedTraces.Rows rows = choice.divide(source);
+        TraceCounter counter =
+                new TraceCounter(answer.countTable(plan), answer.errors, answer.strata);
+        double weight = 1 / extent().share();
+        BitSet whole = rows.whole();
+        for (int row = whole.nextSetBit(0); row >= 0; row = whole.nextSetBit(row + 1)) {
+            counter.add(new WholeTrace(rows.traces(), row), weight);
+        }
+        if (!rows.fragments().isEmpty() && !tests.isEmpty()) {
+            list(source, rows, answer.list);
+        }
+    }
+
+    private void list(CountedRowGroup source, SelectedTraces.Rows rows, PackedColumns.Builder list)
+            throws IOException {
+        List<BitSet> passing = new ArrayList<>();
+        BitSet any = new BitSet();
+        for (String test : tests) {
+            passing.add(source.matching(test));
+            any.or(passing.getLast());
+        }
+        any.and(rows.fragments());
+        int[] listed = any.stream().toArray();
+        TraceTable ids = withIds && listed.length > 0 ? source.table(listed) : null;
+        for (int i = 0; i < listed.length; i++) {
+            int passed = 0;
+            for (int test = 0; test < passing.size(); test++) {
+                passed |= passing.get(test).get(listed[i]) ? 1 << test : 0;
+            }
+            list.addRow()
+                    .set(KEY, rows.traces().hash(listed[i]) + source.salt())
+                    .set(PASSED, passed);
+            if (ids != null) {
+                TraceId id = ids.traceId(i);
+                list.set(ID_HIGH, id.high()).set(ID_LOW, id.low());
+            }
+        }
+    }
+
+    @Override
+    public void write(PageOutput out) {
+        choice.write(out);
+        out.writeBytes(new CountTable(plan).toBytes());
+        out.writeVarint(tests.size());
+        tests.forEach(out::writeText);
+        out.writeByte(withIds ? 1 : 0);
+    }
+
+    static CountTraces read(PageInput in) throws IOException {
+        SelectedTraces choice = SelectedTraces.read(in);
+        CountPlan plan = RowsResult.readCountTable(in).plan();
+        List<String> tests = new ArrayList<>();
+        for (int left = in.readCount(); left > 0; left--) {
+            tests.add(in.readText());
+        }
+        return new CountTraces(choice, plan, tests, in.readByte() == 1);
+    }
+}

@@ -1,0 +1,177 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.cause.Verdict;
+import io.tempo.core.index.tracerows.BoundarySpan;
+import io.tempo.core.index.tracerows.ErrorRow;
+import io.tempo.core.index.tracerows.ErrorType;
+import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.index.tracerows.TraceRows;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.names.Operations;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.core.traceql.SpanKind;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A trace that was put together from the rows of its parts.
+ *
+ * @param fragments the one with the top span is the first
+ */
+public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judgement)
+        implements CountedTrace {
+    /**
+     * What became of the errors of a trace; the fields are as in {@link CountedTrace}.
+     *
+     * @param outcome as a request
+     */
+    public record Judgement(
+            Outcome outcome, List<ErrorRow> errors, boolean isComplete, boolean isSure) {
+        /** Of a trace without errors. */
+        public static final Judgement NO_ERRORS =
+                new Judgement(Outcome.NO_ERRORS, List.of(), true, true);
+
+        /**
+         * Judges the parts of a trace with errors, which {@link ReadFragments} has fetched.
+         *
+         * @param onlyErrors whether the parts without errors were left out
+         */
+        public static Judgement of(List<FragmentJoin.Fragment> fragments, boolean onlyErrors) {
+            return new ErrorJoin(fragments, onlyErrors).judge();
+        }
+
+        /** The same trace, as a search with {@link DetailsHint#ERRORS} has judged its spans. */
+        public Judgement by(TraceId id, TraceDetails details) {
+            return new Judgement(
+                    details.outcome(),
+                    details.errors().stream().map(error -> rowOf(id, error, details)).toList(),
+                    !details.request().getIncomplete(),
+                    true);
+        }
+
+        private ErrorRow rowOf(TraceId id, TraceCause error, TraceDetails details) {
+            return new ErrorRow(
+                            id,
+                            HexFormat.fromHexDigitsToLong(error.getSpanID()),
+                            errors.getFirst().span(),
+                            new ErrorType(
+                                    error,
+                                    ErrorKey.of(error),
+                                    error.getChainList().stream().map(ErrorKey::of).toList()),
+                            error.getMessage(),
+                            Long.divideUnsigned(error.getStartTimeUnixNano(), 1_000_000),
+                            Long.divideUnsigned(error.getEndTimeUnixNano(), 1_000_000),
+                            0,
+                            details.adjustedCount())
+                    .with(Verdict.Trait.CAUSE, details.cause().filter(error::equals).isPresent())
+                    .with(Verdict.Trait.UNCERTAIN, error.getUncertain())
+                    .with(Verdict.Trait.LACKS_CALLEE, error.getLacksCallee());
+        }
+    }
+
+    @Override
+    public TraceRows rows() {
+        return fragments.getFirst().rows();
+    }
+
+    @Override
+    public int row() {
+        return fragments.getFirst().row();
+    }
+
+    @Override
+    public Outcome outcome() {
+        return !errors().isEmpty() && isBackground() ? Outcome.BACKGROUND : judgement.outcome;
+    }
+
+    @Override
+    public List<ErrorRow> errors() {
+        return judgement.errors;
+    }
+
+    /** The other parts of a lone call can only be calls of the same service. */
+    @Override
+    public boolean isBackground() {
+        return rows().isBackground(row())
+                && fragments.stream()
+                        .skip(1)
+                        .filter(fragment -> !fragment.isOnlyLogged())
+                        .map(FragmentJoin.Fragment::top)
+                        .allMatch(
+                                one ->
+                                        one.kind() == SpanKind.CLIENT
+                                                && one.service().equals(top().service()));
+    }
+
+    @Override
+    public boolean isComplete() {
+        return judgement.isComplete && top().isRoot();
+    }
+
+    @Override
+    public boolean isSure() {
+        return judgement.isSure;
+    }
+
+    @Override
+    public int spanCount() {
+        int spans = 0;
+        for (FragmentJoin.Fragment fragment : fragments) {
+            spans += fragment.rows().spanCount(fragment.row());
+        }
+        return spans;
+    }
+
+    /**
+     * The route of a proxy's request may be the top span of another part; the longest is the
+     * nearest.
+     */
+    @Override
+    public SpanType name() {
+        SpanType own = rows().name(row());
+        if (own != null || fragments.size() < 2 || !Operations.isOnlyMethod(top().operation())) {
+            return own;
+        }
+        FragmentJoin.Fragment below =
+                Collections.max(
+                        fragments.subList(1, fragments.size()),
+                        Comparator.comparing(
+                                        (FragmentJoin.Fragment fragment) ->
+                                                fragment.top().kind() == SpanKind.SERVER)
+                                .thenComparingInt(JoinedTrace::topDuration));
+        return below.top().kind() == SpanKind.SERVER
+                        && !Operations.isOnlyMethod(below.top().operation())
+                ? below.top()
+                : below.rows().name(below.row());
+    }
+
+    private static int topDuration(FragmentJoin.Fragment fragment) {
+        return fragment.rows().boundarySpans(fragment.row()).stream()
+                .mapToInt(BoundarySpan::duration)
+                .max()
+                .orElse(0);
+    }
+
+    /** Whether any of its parts reaches into the range of an extent. */
+    public boolean isIn(TraceRange extent) {
+        return fragments.stream().anyMatch(fragment -> extent.has(fragment.rows(), fragment.row()));
+    }
+
+    /** The keys of the places that have its parts. */
+    public List<Object> sources() {
+        return fragments.stream().map(fragment -> fragment.source().source()).distinct().toList();
+    }
+
+    /** The errors of its parts, also those that the join has found to be passed on. */
+    public Stream<ErrorRow> errorsOfFragments() {
+        return fragments.stream()
+                .flatMap(fragment -> fragment.rows().errors(fragment.row()).stream());
+    }
+}

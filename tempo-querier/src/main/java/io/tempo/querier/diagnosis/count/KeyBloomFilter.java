@@ -1,0 +1,69 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.search.TraceOrder;
+
+import java.io.IOException;
+import java.util.Arrays;
+
+/**
+ * A Bloom filter of 64-bit keys that reads one word for a key, and so stays in the processor's
+ * cache. It takes about one absent key in 200 for present. Thread-safe once it is filled.
+ */
+public final class KeyBloomFilter {
+    /** Has no key. */
+    public static final KeyBloomFilter NONE = new KeyBloomFilter(0);
+
+    private static final int KEYS_PER_WORD = 3;
+
+    private final long[] words;
+
+    /** An empty filter for so many keys. */
+    public KeyBloomFilter(int keys) {
+        this(new long[Math.ceilDiv(keys, KEYS_PER_WORD)]);
+    }
+
+    private KeyBloomFilter(long[] words) {
+        this.words = words;
+    }
+
+    void add(long key) {
+        long hash = TraceOrder.mix(key);
+        words[wordOf(hash)] |= bitsOf(hash);
+    }
+
+    boolean mayHave(long key) {
+        long hash = TraceOrder.mix(key);
+        return words.length > 0 && (words[wordOf(hash)] & bitsOf(hash)) == bitsOf(hash);
+    }
+
+    public boolean isEmpty() {
+        return words.length == 0;
+    }
+
+    private int wordOf(long hash) {
+        return (int) (((hash >>> Integer.SIZE) * words.length) >>> Integer.SIZE);
+    }
+
+    private static long bitsOf(long hash) {
+        return 1L << hash | 1L << (hash >>> 6) | 1L << (hash >>> 12) | 1L << (hash >>> 18);
+    }
+
+    long memoryBytes() {
+        return (long) Long.BYTES * words.length;
+    }
+
+    void write(PageOutput out) {
+        out.writeVarint(words.length);
+        Arrays.stream(words).forEach(out::writeLong);
+    }
+
+    static KeyBloomFilter read(PageInput in) throws IOException {
+        long[] words = new long[in.readCount()];
+        for (int word = 0; word < words.length; word++) {
+            words[word] = in.readLong();
+        }
+        return new KeyBloomFilter(words);
+    }
+}

@@ -1,0 +1,150 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.tracerows.RouteCounter;
+import io.tempo.core.index.tracerows.RouteSeries;
+import io.tempo.core.index.tracerows.RouteWalk;
+import io.tempo.core.index.tracerows.RowGroupRows;
+import io.tempo.core.index.tracerows.SeriesKey;
+import io.tempo.core.index.tracerows.SpanRows;
+import io.tempo.core.index.tracerows.TraceRows;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Lists the selected traces in which a request to a route was slow. The answer has the row of each
+ * such trace in its parts, and what was slowest in the same row of its list.
+ *
+ * @param slowBuckets by {@linkplain SeriesKey#pooled pooled} series, the first bucket that is slow
+ */
+public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> slowBuckets)
+        implements RowsQuery {
+
+    /** The column with the second at which the request counts. */
+    public static final int SECOND = 0;
+
+    /** The column with the time that it spent in its series. */
+    public static final int MICROS = 1;
+
+    /** The columns that describe the span which took most of that time. */
+    public static final int SPAN_ID = 2;
+
+    public static final int SPAN_TYPE = 3;
+    public static final int SPAN_NANOS = 4;
+
+    @Override
+    public TraceRange extent() {
+        return choice.extent();
+    }
+
+    @Override
+    public void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException {
+        SelectedTraces.Rows rows = choice.select(source);
+        rows.whole().or(rows.fragments());
+        source.readSpans(rows.whole(), RouteCounter.PAGES, new Lister(rows.traces(), answer));
+    }
+
+    private final class Lister implements RowGroupRows.SpanVisitor, RouteWalk.Visitor {
+
+        private final TraceRows traces;
+        private final RowsResult.Builder answer;
+        private final RouteWalk walk;
+        private final List<Integer> buckets = new ArrayList<>();
+
+        /** By span type, whether its service has a slow series; null until that is asked. */
+        private final Boolean[] isSuspect;
+
+        private final Set<String> services =
+                slowBuckets.keySet().stream().map(SeriesKey::service).collect(Collectors.toSet());
+
+        // The slowest request of the current trace.
+        private long second;
+        private long micros;
+        private int span;
+
+        Lister(TraceRows traces, RowsResult.Builder answer) {
+            this.traces = traces;
+            this.answer = answer;
+            walk = new RouteWalk(traces);
+            isSuspect = new Boolean[traces.spanTypeCount()];
+        }
+
+        @Override
+        public void visit(int trace, SpanRows chunk, int from, int to) {
+
+            micros = 0;
+            if (reachesSuspect(chunk, from, to)) {
+                walk.walk(trace, chunk, from, to, this);
+            }
+            if (micros > 0) {
+                answer.fragments.copyWithoutErrors(traces, trace);
+                answer.list
+                        .addRow()
+                        .set(SECOND, second)
+                        .set(MICROS, micros)
+                        .set(SPAN_ID, chunk.id(span))
+                        .set(
+                                SPAN_TYPE,
+                                answer.fragments.numberOf(traces.spanType(chunk.type(span))))
+                        .set(SPAN_NANOS, chunk.totalNanos(span));
+            }
+        }
+
+        private boolean reachesSuspect(SpanRows chunk, int from, int to) {
+            for (int row = from; row < to; row++) {
+                int type = chunk.type(row);
+                if (isSuspect[type] == null) {
+                    isSuspect[type] = services.contains(traces.spanType(type).service());
+                }
+                if (isSuspect[type]) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        @Override
+        public void visit(int series, long at, long calls, long spent) {
+            while (buckets.size() <= series) {
+                buckets.add(
+                        slowBuckets.getOrDefault(
+                                walk.key(buckets.size()).pooled(), RouteSeries.BUCKETS));
+            }
+            if (spent > micros
+                    && walk.bucketOf(series, calls, spent) >= buckets.get(series)
+                    && at >= extent().startSecond()
+                    && at <= extent().endSecond()) {
+                second = at;
+                micros = spent;
+                span = walk.slowestSpan(series);
+            }
+        }
+    }
+
+    @Override
+    public void write(PageOutput out) {
+        choice.write(out);
+        out.writeVarint(slowBuckets.size());
+        slowBuckets.forEach(
+                (key, bucket) -> {
+                    key.write(out);
+                    out.writeVarint(bucket);
+                });
+    }
+
+    static ListSlowRequests read(PageInput in) throws IOException {
+        SelectedTraces choice = SelectedTraces.read(in);
+        Map<SeriesKey, Integer> buckets = new HashMap<>();
+        for (int left = in.readCount(); left > 0; left--) {
+            buckets.put(SeriesKey.read(in), in.readVarint(RouteSeries.BUCKETS));
+        }
+        return new ListSlowRequests(choice, buckets);
+    }
+}

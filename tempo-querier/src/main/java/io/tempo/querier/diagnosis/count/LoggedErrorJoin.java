@@ -1,0 +1,106 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.cause.Verdict;
+import io.tempo.core.index.tracerows.ErrorRow;
+import io.tempo.core.index.tracerows.ErrorType;
+import io.tempo.core.index.tracerows.SpanRows;
+import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.core.traceql.SpanKind;
+
+import java.util.List;
+
+/**
+ * Guesses what a logged exception adds to the errors of a trace, if its span is in another part.
+ * Rows cannot tell for sure, so the guess is used only where too many traces would have to be read.
+ */
+final class LoggedErrorJoin {
+
+    private LoggedErrorJoin() {}
+
+    /**
+     * Gives the exception to the error that it explains, or else adds it as a handled one.
+     *
+     * @param spanId the short id of the span in which it was logged
+     * @param span the type of that span; null if it is not known
+     * @return whether the trace has that span
+     */
+    static boolean add(ErrorRow logged, int spanId, SpanType span, List<ErrorRow> errors) {
+        for (int i = 0; i < errors.size(); i++) {
+            ErrorRow error = errors.get(i);
+            boolean isInner =
+                    span != null
+                            && span.kind() == SpanKind.INTERNAL
+                            && span.service().equals(error.span().service());
+            if (error.span().hasError()
+                    && (isInner || SpanRows.shortId(error.spanId()) == spanId)) {
+                if (!error.type().fields().getMessageField().startsWith("event")) {
+                    errors.set(i, withException(error, error.type().fields(), logged));
+                }
+                return true;
+            }
+        }
+        // In a request that failed, an inner span has mostly logged the error that it passes on.
+        if (span != null
+                && !span.hasError()
+                && (span.kind() != SpanKind.INTERNAL
+                        || errors.stream().noneMatch(error -> error.has(Verdict.Trait.CAUSE)))
+                && errors.stream().noneMatch(error -> repeats(logged, error))) {
+            errors.add(handledIn(span, logged));
+        }
+        return span != null;
+    }
+
+    private static boolean repeats(ErrorRow logged, ErrorRow error) {
+        return error.has(Verdict.Trait.TEXT)
+                && !error.message().isEmpty()
+                && logged.message().contains(error.message());
+    }
+
+    /** Rows lack the id of the span, so the error has that of the exception. */
+    private static ErrorRow handledIn(SpanType span, ErrorRow logged) {
+        TraceCause fields =
+                TraceCause.newBuilder()
+                        .setServiceName(span.service())
+                        .setName(span.operation())
+                        .setPeer(span.peer())
+                        .setFilter(SpanOutcome.OK.condition())
+                        .build();
+        ErrorRow inSpan =
+                new ErrorRow(
+                        logged.trace(),
+                        logged.spanId(),
+                        span,
+                        logged.type(),
+                        logged.message(),
+                        logged.startMillis(),
+                        logged.endMillis(),
+                        logged.traits(),
+                        span.adjustedCount());
+        return withException(inSpan, fields, logged);
+    }
+
+    private static ErrorRow withException(ErrorRow error, TraceCause fields, ErrorRow logged) {
+        TraceCause exception = logged.type().fields();
+        ErrorType type =
+                ErrorType.of(
+                        fields.toBuilder()
+                                .setExceptionType(exception.getExceptionType())
+                                .setMessage(exception.getMessage())
+                                .setMessageField(exception.getMessageField())
+                                .setLoggedFilter(exception.getLoggedFilter())
+                                .build());
+        return new ErrorRow(
+                        error.trace(),
+                        error.spanId(),
+                        error.span(),
+                        new ErrorType(type.fields(), type.key(), error.type().chain()),
+                        logged.message(),
+                        error.startMillis(),
+                        error.endMillis(),
+                        error.traits(),
+                        error.adjustedCount())
+                .with(Verdict.Trait.TEXT, true);
+    }
+}

@@ -1,0 +1,91 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.tracerows.HashIndex;
+import io.tempo.core.index.tracerows.SpanRows;
+import io.tempo.core.index.tracerows.TraceRows;
+import io.tempo.core.model.TraceId;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.EnumSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Draws a sample of the selected whole traces, and fetches the rows of their spans. If ids are
+ * random, the traces with the lowest ones are drawn, which lie side by side.
+ *
+ * @param split the keys of the split traces that the query-frontend has drawn
+ */
+public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIndex split)
+        implements RowsQuery {
+    /** The columns of the list, which has a row for each part of the answer. */
+    public static final int ID_HIGH = 0;
+
+    public static final int ID_LOW = 1;
+
+    /** With fewer rows, ids cannot be told to be random, and all spans lie on a few pages. */
+    static final int LEAST_SORTED_ROWS = 256;
+
+    @Override
+    public TraceRange extent() {
+        return choice.extent();
+    }
+
+    /** The random number from 0 to 1 by which a trace of an extent is drawn. */
+    public static double samplingHashOf(long hash, boolean hasRandomId, TraceRange extent) {
+        return hasRandomId
+                ? TraceRows.shareOf(hash) / extent.share()
+                : TraceRows.randomShareOf(hash);
+    }
+
+    @Override
+    public void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException {
+        SelectedTraces.Rows rows = choice.divide(source);
+        TraceRows traces = rows.traces();
+        boolean areRandom = traces.size() >= LEAST_SORTED_ROWS && source.hasRandomIds();
+        BitSet drawn = new BitSet();
+        BitSet whole = rows.whole();
+        for (int row = whole.nextSetBit(0); row >= 0; row = whole.nextSetBit(row + 1)) {
+            long second = traces.countedSecond(row);
+            if (second >= extent().startSecond()
+                    && second <= extent().endSecond()
+                    && rates.draws(
+                            new WholeTrace(traces, row),
+                            samplingHashOf(traces.hash(row), areRandom, extent()))) {
+                drawn.set(row);
+            }
+        }
+        rows.fragments().stream()
+                .filter(row -> split.find(traces.hash(row) + source.salt()) >= 0)
+                .forEach(drawn::set);
+        if (drawn.isEmpty()) {
+            return;
+        }
+        TraceTable ids = source.table(drawn.stream().toArray());
+        List<TraceId> read = IntStream.range(0, ids.traceCount()).mapToObj(ids::traceId).toList();
+        Iterator<TraceId> next = read.iterator();
+        source.readSpans(
+                drawn,
+                EnumSet.allOf(SpanRows.Page.class),
+                (row, chunk, from, to) -> {
+                    TraceId id = next.next();
+                    answer.list.addRow().set(ID_HIGH, id.high()).set(ID_LOW, id.low());
+                    answer.fragments.copy(traces, row);
+                    for (int span = from; span < to; span++) {
+                        int type = answer.fragments.numberOf(traces.spanType(chunk.type(span)));
+                        answer.spans.copy(chunk, span, type);
+                    }
+                });
+    }
+
+    @Override
+    public void write(PageOutput out) {
+        choice.write(out);
+        rates.write(out);
+        split.write(out);
+    }
+}

@@ -1,0 +1,25 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.index.file.PageOutput;
+
+import java.io.IOException;
+
+/** Adds up the counts that blocks have stored, in which each part of a trace counts by itself. */
+public record SumStoredCounts(CountPlan plan) implements RowsQuery {
+    @Override
+    public TraceRange extent() {
+        return new TraceRange(plan.startSecond(), plan.endSecond(), 0, 1, false);
+    }
+
+    @Override
+    public void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException {
+        source.addSums(answer.countTable(plan));
+    }
+
+    @Override
+    public void write(PageOutput out) {
+        out.writeBytes(new CountTable(plan).toBytes());
+    }
+}

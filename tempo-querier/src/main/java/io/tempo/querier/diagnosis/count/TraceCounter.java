@@ -1,0 +1,86 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Stratum;
+import io.tempo.core.counts.Tally;
+import io.tempo.core.index.tracerows.ErrorRow;
+import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.index.tracerows.TraceRows;
+
+import java.util.Arrays;
+import java.util.List;
+
+/** Counts traces, requests and errors, as far as the plan of a census has them. For one thread. */
+public final class TraceCounter {
+    private static final int OUTCOMES = Outcome.values().length;
+
+    private final CountTable countTable;
+    private final CountPlan plan;
+    private final ErrorCounts errors;
+    private final StratumSizes strata;
+    private final boolean countsTraces;
+    private final boolean countsRequests;
+    private final boolean countsErrors;
+
+    // The tallies of the last weights, which nearly all traces share.
+    private final Tally[] requests = new Tally[4 * OUTCOMES];
+    private double requestWeight;
+    private Tally traces;
+    private double traceWeight;
+
+    /** A counter that adds to these three. */
+    public TraceCounter(CountTable countTable, ErrorCounts errors, StratumSizes strata) {
+        this.countTable = countTable;
+        this.plan = countTable.plan();
+        this.errors = errors;
+        this.strata = strata;
+        countsTraces = plan.counts(Stratum.Kind.TRACE);
+        countsRequests = plan.counts(Stratum.Kind.REQUEST);
+        countsErrors = plan.counts(Stratum.Kind.ERROR);
+    }
+
+    /** Counts a trace that stands for so many stored ones. */
+    public void add(CountedTrace trace, double weight) {
+        TraceRows rows = trace.rows();
+        int row = trace.row();
+        if (rows.isOnlyLogged(row)) {
+            return;
+        }
+        List<ErrorRow> own = countsErrors || countsTraces ? trace.errors() : List.of();
+        if (countsTraces && plan.covers(rows.countedSecond(row))) {
+            if (traceWeight != weight) {
+                traceWeight = weight;
+                traces =
+                        countTable.tally(
+                                Stratum.of(Stratum.Kind.TRACE, Outcome.NO_ERRORS, 0, weight));
+            }
+            traces.add(plan, rows.countedSecond(row), 0, 1);
+            strata.add(StratumSizes.stratumOf(trace.top(), own), weight, trace.spanCount());
+        }
+        if (countsRequests && !trace.isBackground() && plan.covers(rows.second(row))) {
+            tallyOf(trace, weight).add(plan, rows.second(row), rows.bin(row), 1);
+        }
+        if (countsErrors && !own.isEmpty()) {
+            errors.add(trace, own, weight, plan);
+        }
+    }
+
+    private Tally tallyOf(CountedTrace trace, double weight) {
+        SpanType top = trace.top();
+        if (requestWeight != weight * top.adjustedCount()) {
+            requestWeight = weight * top.adjustedCount();
+            Arrays.fill(requests, null);
+        }
+        int variant = (top.isRoot() ? 0 : Stratum.ROOTLESS) + (trace.isSure() ? 0 : Stratum.UNSURE);
+        Outcome outcome = trace.outcome();
+        int slot = variant * OUTCOMES + outcome.ordinal();
+        if (requests[slot] == null) {
+            requests[slot] =
+                    countTable.tally(
+                            Stratum.of(Stratum.Kind.REQUEST, outcome, variant, requestWeight));
+        }
+        return requests[slot];
+    }
+}

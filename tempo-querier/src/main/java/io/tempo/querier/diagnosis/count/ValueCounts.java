@@ -1,0 +1,100 @@
+package io.tempo.querier.diagnosis.count;
+
+import com.google.common.collect.Comparators;
+
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * How many requests have each value of a field, where a value is a short list of texts. It keeps a
+ * bounded number of values, since a message may differ in every request. Not thread-safe.
+ */
+public final class ValueCounts {
+    /** It keeps so many values when it has twice as many. */
+    private static final int KEPT = 100;
+
+    private static final int VALUE_BYTES = 160;
+
+    private final Map<List<String>, Double> counts = new HashMap<>();
+    private boolean isComplete = true;
+    private long textBytes;
+
+    void add(List<String> value, double requests) {
+        int before = counts.size();
+        counts.merge(value, requests, Double::sum);
+        if (counts.size() > before) {
+            textBytes += length(value);
+        }
+        if (counts.size() > 2 * KEPT) {
+            mostFirst().stream().skip(KEPT).map(Map.Entry::getKey).toList().forEach(counts::remove);
+            textBytes = counts.keySet().stream().mapToLong(ValueCounts::length).sum();
+            isComplete = false;
+        }
+    }
+
+    private static long length(List<String> value) {
+        return value.stream().mapToLong(String::length).sum();
+    }
+
+    void add(ValueCounts other) {
+        other.counts.forEach(this::add);
+        isComplete &= other.isComplete;
+    }
+
+    /** The values with their requests, the most frequent first; equal ones by their texts. */
+    public List<Map.Entry<List<String>, Double>> mostFirst() {
+        return counts.entrySet().stream()
+                .map(entry -> Map.entry(entry.getKey(), entry.getValue()))
+                .sorted(
+                        Map.Entry.<List<String>, Double>comparingByValue()
+                                .reversed()
+                                .thenComparing(
+                                        Map.Entry::getKey,
+                                        Comparators.lexicographical(
+                                                Comparator.<String>naturalOrder())))
+                .toList();
+    }
+
+    /** Whether no value was dropped; otherwise the counts are lower bounds. */
+    public boolean isComplete() {
+        return isComplete;
+    }
+
+    /** The requests of the values that it has. */
+    public double total() {
+        return counts.values().stream().mapToDouble(Double::doubleValue).sum();
+    }
+
+    long memoryBytes() {
+        return (long) VALUE_BYTES * counts.size() + textBytes;
+    }
+
+    void write(PageOutput out) {
+        out.writeByte(isComplete ? 1 : 0);
+        out.writeVarint(counts.size());
+        counts.forEach(
+                (value, requests) -> {
+                    out.writeVarint(value.size());
+                    value.forEach(out::writeText);
+                    out.writeDouble(requests);
+                });
+    }
+
+    void read(PageInput in) throws IOException {
+        isComplete = in.readByte() == 1;
+        for (int left = in.readCount(); left > 0; left--) {
+            List<String> value = new ArrayList<>();
+            for (int texts = in.readCount(); texts > 0; texts--) {
+                value.add(in.readText());
+            }
+            add(value, in.readDouble());
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.index.tracerows.ErrorRow;
+import io.tempo.core.index.tracerows.TraceRows;
+
+import java.util.List;
+
+/** A trace of which one row has all spans. */
+record WholeTrace(TraceRows rows, int row) implements CountedTrace {
+    @Override
+    public Outcome outcome() {
+        return rows.hasErrors(row) && isBackground() ? Outcome.BACKGROUND : rows.outcome(row);
+    }
+
+    @Override
+    public List<ErrorRow> errors() {
+        return rows.errors(row);
+    }
+
+    @Override
+    public boolean isBackground() {
+        return rows.isBackground(row);
+    }
+
+    @Override
+    public boolean isComplete() {
+        return true;
+    }
+
+    @Override
+    public boolean isSure() {
+        return true;
+    }
+
+    @Override
+    public int spanCount() {
+        return rows.spanCount(row);
+    }
+}

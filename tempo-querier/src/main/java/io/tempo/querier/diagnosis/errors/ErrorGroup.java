@@ -1,0 +1,271 @@
+package io.tempo.querier.diagnosis.errors;
+
+import com.google.common.primitives.Ints;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.counts.Stratum;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.Masks;
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.Count;
+import io.tempo.querier.diagnosis.count.ErrorTally;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/** The requests that have one error. Not thread-safe. */
+final class ErrorGroup {
+    private static final int MAX_MESSAGES = 5;
+    private static final int MAX_ROOTS = 5;
+    private static final int MAX_EXAMPLES = 3;
+    private static final int MAX_WITHOUT_ROUTE = 100;
+
+    private final ErrorKey key;
+    private final Set<ErrorKey> members = new HashSet<>();
+    private ErrorTally tally;
+    private boolean isShared = true;
+    private boolean isUnsure;
+
+    /** A group with the errors of one tally, which it does not change. */
+    ErrorGroup(ErrorKey key, ErrorKey member, ErrorTally tally) {
+        this.key = key;
+        this.tally = tally;
+        members.add(member);
+    }
+
+    ErrorKey key() {
+        return key;
+    }
+
+    /** The keys of its errors; several if it stands for other messages. */
+    Set<ErrorKey> members() {
+        return members;
+    }
+
+    ErrorTally tally() {
+        return tally;
+    }
+
+    /** Adds the errors of another group, which no request shares with this one. */
+    ErrorGroup add(ErrorGroup other) {
+        if (isShared) {
+            ErrorTally own = new ErrorTally(tally.fields());
+            own.add(tally);
+            tally = own;
+            isShared = false;
+        }
+        tally.add(other.tally);
+        members.addAll(other.members);
+        return this;
+    }
+
+    /** Marks its figures as estimates. */
+    void doubt() {
+        isUnsure = true;
+    }
+
+    private boolean lacksRoute() {
+        return key.equals(ErrorKey.WITHOUT_ROUTE);
+    }
+
+    long requests() {
+        return tally.requests().rounded();
+    }
+
+    long requests(Outcome outcome) {
+        return tally.requests(outcome).rounded();
+    }
+
+    /** Whether it has only traces that are no requests, or stands for refusals without a route. */
+    boolean isNoise() {
+        return lacksRoute() || requests(Outcome.BACKGROUND) == requests();
+    }
+
+    /** The operations in which it began, the most frequent first. */
+    List<Operation> operations() {
+        return mostFrequent(ErrorTally.Field.SPAN, ErrorGroup::operationOf).stream()
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** The operations of its requests, the most frequent first. */
+    List<Map.Entry<Operation, Double>> roots() {
+        return mostFrequent(ErrorTally.Field.ROOT, ErrorGroup::operationOf);
+    }
+
+    private static Operation operationOf(List<String> value) {
+        return new Operation(value.get(0), value.get(1));
+    }
+
+    /** Whether each of its requests was counted for its root. */
+    boolean knowsAllRoots() {
+        return tally.values(ErrorTally.Field.ROOT).isComplete();
+    }
+
+    /** The TraceQL filter for its spans. */
+    String filter() {
+        if (lacksRoute()) {
+            String any =
+                    anyOf(
+                            ErrorTally.Field.SPAN,
+                            span -> Operations.condition(span.get(0), span.get(1)),
+                            MAX_WITHOUT_ROUTE);
+            return "{ " + SpanOutcome.REFUSED.condition() + " && kind = server && (" + any + ") }";
+        }
+        if (key.operation().equals(Stratum.OTHER_OPERATIONS)) {
+            String service =
+                    key.service().isEmpty() ? "" : " && " + Services.condition(key.service());
+            return "{ " + SpanOutcome.ANY_ERROR + service + " }";
+        }
+        TraceCause error = tally.fields();
+        List<String> conditions =
+                new ArrayList<>(List.of(Operations.condition(key.service(), key.operation())));
+        if (!error.getFilter().matches("(?s)(status|span:outcome) .*")) {
+            conditions.addFirst("status = error");
+        }
+        if (!error.getFilter().isEmpty()) {
+            conditions.add(error.getFilter());
+        }
+        String message =
+                key.message().isEmpty() || key.message().equals(ErrorKey.OTHER_MESSAGES)
+                        ? ""
+                        : " && " + Masks.condition(error.getMessageField(), key.message());
+        String spans = String.join(" && ", conditions);
+        // The result keeps both spans, so that the filter can be applied to it again.
+        return error.getLoggedFilter().isEmpty()
+                ? "{ " + spans + message + " }"
+                : "({ " + spans + " } &>> { " + error.getLoggedFilter() + message + " })";
+    }
+
+    private String anyOf(
+            ErrorTally.Field field, Function<List<String>, String> condition, int most) {
+        return mostFrequent(field, condition).stream()
+                .limit(most)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.joining(") || (", "(", ")"));
+    }
+
+    /**
+     * The group as an answer has it.
+     *
+     * @param services from the full names of services to those in the answer
+     */
+    ErrorReport.Group describe(
+            Selection selection, UnaryOperator<String> services, List<Long> counts, String trend) {
+        List<ErrorReport.Message> messages =
+                mostFrequent(ErrorTally.Field.MESSAGE, List::getFirst).stream()
+                        .map(e -> new ErrorReport.Message(e.getKey(), rounded(e.getValue())))
+                        .toList();
+        var peers = mostFrequent(ErrorTally.Field.SPAN, span -> span.get(2));
+        String peer = peers.size() == 1 ? peers.getFirst().getKey() : key.peer();
+        var owners = mostFrequent(ErrorTally.Field.SPAN, List::getFirst);
+        long first = 1000 * selection.startSeconds();
+        long last = 1000 * selection.endSeconds() + 999;
+        return new ErrorReport.Group(
+                key.id(),
+                owners.size() == 1 ? services.apply(owners.getFirst().getKey()) : "",
+                key.operation(),
+                key.exceptionType(),
+                key.code(),
+                peer,
+                title(messages, peer),
+                mostFrequent(ErrorTally.Field.SPAN, List::getLast).getFirst().getKey(),
+                messages.stream().limit(MAX_MESSAGES).toList(),
+                requests(),
+                requests(Outcome.FAILED),
+                requests(Outcome.REFUSED),
+                requests(Outcome.HANDLED),
+                requests(Outcome.UNDECIDED),
+                requests(Outcome.CANCELLED),
+                requests(Outcome.BACKGROUND),
+                isNoise(),
+                isUnsure || tally.requests().isEstimate(),
+                examinedTraces(),
+                trend,
+                counts,
+                Math.clamp(tally.firstEndMillis(), first, last),
+                Math.clamp(tally.lastEndMillis(), first, last),
+                selection.spans(filter()).query(),
+                roots().stream()
+                        .limit(MAX_ROOTS)
+                        .map(
+                                root ->
+                                        new ErrorReport.Root(
+                                                services.apply(root.getKey().service()),
+                                                root.getKey().name(),
+                                                rounded(root.getValue())))
+                        .toList(),
+                tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
+    }
+
+    /** Its traces; fewer if they had too many different messages or roots to count each. */
+    private int examinedTraces() {
+        double counted =
+                Math.min(
+                        tally.values(ErrorTally.Field.MESSAGE).total(),
+                        tally.values(ErrorTally.Field.ROOT).total());
+        return Ints.saturatedCast(
+                Math.round((double) tally.traces() * counted / tally.requests().value()));
+    }
+
+    private String title(List<ErrorReport.Message> messages, String peer) {
+        String first = messages.getFirst().text();
+        if (messages.size() == 1 && !lacksRoute()) {
+            return first;
+        }
+        if (!key.message().isEmpty()) {
+            return key.message();
+        }
+        // Messages that are made from a code differ only in the address and the path.
+        if (tally.fields().getMessageField().isEmpty() && !peer.isEmpty()) {
+            for (var own : mostFrequent(ErrorTally.Field.SPAN, span -> span.get(2))) {
+                int host = first.indexOf(" " + own.getKey());
+                if (host >= 0) {
+                    return first.substring(0, host + 1) + peer;
+                }
+            }
+        }
+        return first;
+    }
+
+    private <K> List<Map.Entry<K, Double>> mostFrequent(
+            ErrorTally.Field field, Function<List<String>, K> part) {
+        Map<K, Double> counts = new LinkedHashMap<>();
+        tally.values(field)
+                .mostFirst()
+                .forEach(
+                        value ->
+                                counts.merge(
+                                        part.apply(value.getKey()), value.getValue(), Double::sum));
+        return counts.entrySet().stream()
+                .sorted(Map.Entry.<K, Double>comparingByValue().reversed())
+                .toList();
+    }
+
+    /** A part of its requests, which has no more digits than their number. */
+    private long rounded(double part) {
+        Count all = tally.requests();
+        return new Count(part, all.estimated() * part / all.value()).rounded();
+    }
+
+    private static ErrorReport.Example example(ErrorTally.Example error) {
+        return new ErrorReport.Example(
+                error.trace().toHex(),
+                HexFormat.of().toHexDigits(error.spanId()),
+                error.startMillis(),
+                error.message());
+    }
+}

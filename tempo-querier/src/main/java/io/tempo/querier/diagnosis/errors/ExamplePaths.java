@@ -1,0 +1,143 @@
+package io.tempo.querier.diagnosis.errors;
+
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
+import io.opentelemetry.proto.trace.v1.ScopeSpans;
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.columns.SpanParents;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Position;
+import io.tempo.core.traceql.Scope;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.population.AttributeSampler;
+import io.tempo.querier.job.TraceColumns;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The operations from the root to a span, and the attributes that they have, as some example traces
+ * show them. A search can then select just these. Not thread-safe.
+ */
+public final class ExamplePaths {
+
+    private static final int MAX_FIELDS = 30;
+    private static final int MAX_OPERATIONS = 50;
+
+    private final Set<String> operations = new LinkedHashSet<>();
+    private final Map<String, Field> fields = new LinkedHashMap<>();
+
+    /**
+     * An attribute.
+     *
+     * @param key without scope, as search results have it
+     * @param text with scope, as TraceQL has it
+     */
+    record Field(String key, String text, FieldRole role) {}
+
+    /** Adds the operation of an error, for which there may be no example. */
+    void add(ErrorKey error) {
+        operations.add(Operations.condition(error.service(), error.operation()));
+    }
+
+    /** Adds the path to a span, whose id is in hexadecimal digits. */
+    public void add(TracesData trace, String spanId) {
+        List<Span> spans = new ArrayList<>();
+        List<List<KeyValue>> resources = new ArrayList<>();
+        for (ResourceSpans resource : trace.getResourceSpansList()) {
+            for (ScopeSpans scope : resource.getScopeSpansList()) {
+                for (Span span : scope.getSpansList()) {
+                    spans.add(span);
+                    resources.add(resource.getResource().getAttributesList());
+                }
+            }
+        }
+        SpanParents tree =
+                SpanParents.of(
+                        spans,
+                        Span::getSpanId,
+                        Span::getParentSpanId,
+                        ByteString.EMPTY,
+                        Span::getKindValue);
+        int span =
+                spans.stream()
+                        .map(Span::getSpanId)
+                        .toList()
+                        .lastIndexOf(ByteString.copyFrom(HexFormat.of().parseHex(spanId)));
+        TraceTable table = new SpanTable(TraceColumns.of(trace));
+        Services services = new Services(table);
+        Operations names = Operations.of(table);
+        for (; span >= 0; span = tree.presentParent(span)) {
+            int row = rowOf(table, spans.get(span));
+            operations.add(Operations.condition(services.of(row), names.of(row)));
+            addFields(Scope.SPAN, spans.get(span).getAttributesList());
+            addFields(Scope.RESOURCE, resources.get(span));
+        }
+    }
+
+    private static int rowOf(TraceTable table, Span span) {
+        long id = Longs.fromByteArray(Arrays.copyOf(span.getSpanId().toByteArray(), Long.BYTES));
+        long[] ids = table.numbers(TraceTable.NumberField.SPAN_ID);
+        long[] kinds = table.numbers(TraceTable.NumberField.SPAN_KIND);
+        return IntStream.range(0, table.spanCount())
+                .filter(row -> ids[row] == id && kinds[row] == span.getKindValue())
+                .findFirst()
+                .orElse(0);
+    }
+
+    private void addFields(Scope scope, List<KeyValue> attributes) {
+        for (KeyValue attribute : attributes) {
+            String key = attribute.getKey();
+            if (!key.isEmpty()) {
+                String text =
+                        new FieldExpression.Attribute(scope, false, key, Position.NONE).text();
+                FieldRole.of(key)
+                        .ifPresent(role -> fields.putIfAbsent(key, new Field(key, text, role)));
+            }
+        }
+    }
+
+    /** Reads the spans of the operations in some traces, with their fields. */
+    public List<WeightedTrace> search(AttributeSampler.Picked traces, Selection time)
+            throws InterruptedException {
+        String filter =
+                operations.stream()
+                        .limit(MAX_OPERATIONS)
+                        .collect(Collectors.joining(") || (", "{ (", ") }"));
+        return traces.search(
+                time.everything().spans(filter, select()), FieldShares.SPANS_PER_TRACE);
+    }
+
+    /** The TraceQL stage that selects the service and the fields. */
+    public String select() {
+        return fields().stream()
+                .map(field -> ", " + field.text())
+                .collect(Collectors.joining("", " | select(resource.service.name", ")"));
+    }
+
+    public List<Field> fields() {
+        return fields.values().stream()
+                .sorted(Comparator.comparing(Field::role))
+                .limit(MAX_FIELDS)
+                .toList();
+    }
+}

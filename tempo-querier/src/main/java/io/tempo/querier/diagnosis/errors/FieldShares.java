@@ -1,0 +1,197 @@
+package io.tempo.querier.diagnosis.errors;
+
+import com.google.common.base.Ascii;
+
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.names.Masks;
+import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.search.SpanMatch;
+import io.tempo.core.search.SpanSetMatch;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.statistics.RankScore;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Counts in how many traces of a sample each value of an attribute occurs, by service. */
+public final class FieldShares {
+
+    public static final int SAMPLE_SIZE = 500;
+    static final int SPANS_PER_TRACE = 50;
+
+    private static final int MAX_VALUES = 5;
+    private static final int MAX_VALUE_LENGTH = 200;
+
+    /** A distinctive value is in at least so many requests, and more frequent by this share. */
+    private static final int MIN_REQUESTS = 5;
+
+    private static final double MIN_EXCESS = 0.2;
+
+    private final Map<Place, Map<AnyValue, Tally>> values = new LinkedHashMap<>();
+    private final Map<Place, Tally> traces = new HashMap<>();
+
+    /** Some traces, with the sums of their weights and of the squares of these. */
+    private record Tally(int traces, double requests, double squares) {
+
+        static final Tally NONE = new Tally(0, 0, 0);
+
+        Tally plus(Tally other) {
+            return new Tally(
+                    traces + other.traces, requests + other.requests, squares + other.squares);
+        }
+
+        /** The size of an unweighted sample that is as precise (Kish, 1965). */
+        double effectiveSize() {
+            return requests * requests / squares;
+        }
+    }
+
+    private record Place(String service, String key) {}
+
+    private FieldShares(List<WeightedTrace> sample) {
+        sample.forEach(this::add);
+    }
+
+    /**
+     * The fields of the requests that are hit; those without a role only if they are distinctive.
+     */
+    static List<ErrorImpact.Field> compare(
+            List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {
+        FieldShares ofHit = new FieldShares(hit);
+        FieldShares ofOthers = new FieldShares(others);
+
+        List<ErrorImpact.Field> compared = new ArrayList<>();
+        for (ExamplePaths.Field field : fields) {
+            for (Place place : ofHit.values.keySet()) {
+                if (place.key().equals(field.key())) {
+                    ErrorImpact.Field one = ofHit.compare(field, place, ofOthers);
+                    if (one.distinctive() || field.role() != FieldRole.OTHER) {
+                        compared.add(one);
+                    }
+                }
+            }
+        }
+        return compared;
+    }
+
+    /** Only the distinctive fields, the largest difference first. */
+    public static Stream<ErrorImpact.Field> distinctive(
+            List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {
+        return compare(fields, hit, others).stream()
+                .filter(ErrorImpact.Field::distinctive)
+                .sorted(
+                        Comparator.comparingDouble(
+                                field ->
+                                        field.values().getFirst().othersShare()
+                                                - field.values().getFirst().share()));
+    }
+
+    private void add(WeightedTrace request) {
+        Tally one = new Tally(1, request.weight(), request.weight() * request.weight());
+        Set<Place> places = new HashSet<>();
+        Set<Map.Entry<Place, AnyValue>> seen = new HashSet<>();
+        for (SpanSetMatch set : request.trace().spanSets()) {
+            for (SpanMatch span : set.spans()) {
+                String service = KeyValues.text(span.attributes(), TraceTable.SERVICE_NAME);
+                for (KeyValue attribute : span.attributes()) {
+                    Place place = new Place(service, attribute.getKey());
+                    AnyValue value = attribute.getValue();
+                    if (!nameOf(value).isEmpty() && seen.add(Map.entry(place, value))) {
+                        values.computeIfAbsent(place, _ -> new LinkedHashMap<>())
+                                .merge(value, one, Tally::plus);
+                        places.add(place);
+                    }
+                }
+            }
+        }
+        places.forEach(place -> traces.merge(place, one, Tally::plus));
+    }
+
+    private ErrorImpact.Field compare(ExamplePaths.Field field, Place place, FieldShares others) {
+        Map<AnyValue, Tally> counts = values.get(place);
+        List<AnyValue> distinctive =
+                counts.keySet().stream()
+                        .filter(value -> isDistinctive(place, value, others))
+                        .toList();
+        List<ErrorImpact.Value> shown =
+                counts.keySet().stream()
+                        .sorted(
+                                Comparator.<AnyValue, Boolean>comparing(distinctive::contains)
+                                        .thenComparingDouble(value -> counts.get(value).requests())
+                                        .reversed())
+                        .limit(MAX_VALUES)
+                        .map(value -> describe(place, value, others))
+                        .toList();
+        return new ErrorImpact.Field(
+                field.text(),
+                place.service(),
+                field.role().word(),
+                counts.size(),
+                !distinctive.isEmpty(),
+                shown);
+    }
+
+    private boolean isDistinctive(Place place, AnyValue value, FieldShares others) {
+        return count(place, value).traces() >= MIN_REQUESTS
+                && others.traces.containsKey(place)
+                && share(place, value) - others.share(place, value) >= MIN_EXCESS
+                && new RankScore()
+                        .addShares(
+                                traces.get(place).effectiveSize(),
+                                share(place, value),
+                                others.traces.get(place).effectiveSize(),
+                                others.share(place, value))
+                        .confirms(1, values.get(place).size());
+    }
+
+    private ErrorImpact.Value describe(Place place, AnyValue value, FieldShares others) {
+        String text = nameOf(value);
+        return new ErrorImpact.Value(
+                Ascii.truncate(text, MAX_VALUE_LENGTH, "…"),
+                value.hasStringValue() ? Masks.literal(text) : text,
+                Math.round(count(place, value).requests()),
+                Figures.rounded(share(place, value)),
+                others.traces.containsKey(place)
+                        ? Figures.rounded(others.share(place, value))
+                        : null);
+    }
+
+    private Tally count(Place place, AnyValue value) {
+        return values.getOrDefault(place, Map.of()).getOrDefault(value, Tally.NONE);
+    }
+
+    /** Of the traces that have the attribute. */
+    private double share(Place place, AnyValue value) {
+        return count(place, value).requests() / traces.get(place).requests();
+    }
+
+    /** "" for values that do not name anybody, such as floats and arrays. */
+    private static String nameOf(AnyValue value) {
+        return value.hasDoubleValue() || value.hasArrayValue() ? "" : textOf(value);
+    }
+
+    /** Returns a value as answers show it. A list has its elements in brackets. */
+    public static String textOf(AnyValue value) {
+        return switch (value.getValueCase()) {
+            case INT_VALUE -> Long.toString(value.getIntValue());
+            case DOUBLE_VALUE -> Double.toString(value.getDoubleValue());
+            case BOOL_VALUE -> Boolean.toString(value.getBoolValue());
+            case ARRAY_VALUE ->
+                    value.getArrayValue().getValuesList().stream()
+                            .map(FieldShares::textOf)
+                            .collect(Collectors.joining(", ", "[", "]"));
+            default -> value.getStringValue();
+        };
+    }
+}

@@ -1,0 +1,282 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.Multimaps;
+
+import io.tempo.core.index.tracerows.SeriesKey;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Finds the periods of errors and of delays in all series, and judges their harm. */
+final class AnomalyDetector {
+
+    /** An incident has at least so many stored requests that failed or were slow. */
+    private static final int LEAST_REQUESTS = 5;
+
+    /** Fewer are enough if they lost so much time together, as a single job may. */
+    private static final double LONG_MILLIS = 300_000;
+
+    /** Failures are this share of the requests, or else many. */
+    private static final double FAILED_SHARE = 0.005;
+
+    private static final int MANY_FAILURES = 100;
+
+    /** An error counts as one that fails requests if it fails this share of those that have it. */
+    private static final double FAILING_SHARE = 0.2;
+
+    /** Errors that fail no request must be more. */
+    private static final int LEAST_OTHER_ERRORS = 20;
+
+    private static final double OTHER_ERROR_SHARE = 0.05;
+
+    /** A delay is seen in so many steps, since stalls of some seconds are common. */
+    private static final int LEAST_SLOW_STEPS = 4;
+
+    /**
+     * A delay adds this share to the time of all requests to its routes, or else each one hangs.
+     */
+    private static final double ADDED_SHARE = 0.25;
+
+    private static final double HANG_MILLIS = 5000;
+
+    /**
+     * A delay makes its requests wait so long together, or else it hits most of at least so many.
+     */
+    private static final double LEAST_ADDED_MILLIS = 5000;
+
+    private static final int LEAST_PREVAILING = 30;
+
+    /** A period is left out if those of higher limits have this share of its harm. */
+    private static final double MOST = 0.8;
+
+    /** The series of more routes are judged only one by one, since all are in memory at once. */
+    private static final int MAX_POOLED = 500;
+
+    private final SeriesSet series;
+    private final List<Anomaly> found = new ArrayList<>();
+
+    private AnomalyDetector(SeriesSet series) {
+        this.series = series;
+    }
+
+    static List<Anomaly> in(SeriesSet series) throws InterruptedException {
+        AnomalyDetector anomalies = new AnomalyDetector(series);
+        for (var group : series.ofAllRoutes().entrySet()) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            if (group.getKey().kind().hasBuckets()) {
+                anomalies.addDelays(group.getKey(), group.getValue());
+            }
+        }
+        series.services().forEach(anomalies::addErrors);
+        return anomalies.found;
+    }
+
+    /**
+     * A part of a split trace cannot know whether its error was handled above it. So an error is
+     * one subject whatever became of its requests.
+     */
+    private void addErrors(String service) {
+        List<SeriesKey> errors = series.keysOf(service, key -> key.kind().isError());
+        List<SeriesKey> failures = new ArrayList<>();
+        Multimaps.asMap(
+                        Multimaps.index(
+                                errors, key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES)))
+                .forEach(
+                        (subject, keys) -> {
+                            addErrorsInRoutes(subject, keys);
+                            if (keys.stream()
+                                    .allMatch(key -> key.kind() == SeriesKey.Kind.FAILURES)) {
+                                failures.addAll(keys);
+                            }
+                        });
+        // Messages that differ in a word make many groups, each of which may be rare.
+        if (failures.stream().map(SeriesKey::ofAllRoutes).distinct().count() > 1) {
+            addErrorsInRoutes(SeriesKey.of(service, "", SeriesKey.Kind.FAILURES), failures);
+        }
+        series.forgetRoutes();
+    }
+
+    private void addErrorsInRoutes(SeriesKey subject, List<SeriesKey> keys) {
+        Multimaps.asMap(Multimaps.index(keys, SeriesKey::route))
+                .forEach(
+                        (route, some) -> {
+                            if (!route.isEmpty()) {
+                                addErrorsOf(subject.in(route), some);
+                            }
+                        });
+        addErrorsOf(subject, keys);
+    }
+
+    private void addErrorsOf(SeriesKey subject, List<SeriesKey> keys) {
+        TimeSeries errors = series.sum(keys);
+        RequestSums ever = errors.between(0, series.grid().steps());
+        if (ever.stored() < LEAST_REQUESTS && ever.millis() < LONG_MILLIS) {
+            return;
+        }
+        Signal signal =
+                new ErrorSignal(
+                        keys, errors, series.requestsTo(subject.service(), subject.route()));
+        TimeSeries failures =
+                series.sum(
+                        keys.stream()
+                                .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
+                                .toList());
+        for (ChangePointSearch.Run run : ChangePointSearch.in(signal, series.grid(), LONG_MILLIS)) {
+            boolean fails =
+                    failures.stored(run.from(), run.to())
+                            >= FAILING_SHARE * errors.stored(run.from(), run.to());
+            Anomaly.Level inside = levelOf(run);
+            RequestSums bad = inside.some();
+            boolean isHarmful =
+                    fails
+                            ? (bad.stored() >= LEAST_REQUESTS || bad.millis() >= LONG_MILLIS)
+                                    && (inside.share() >= FAILED_SHARE
+                                            || bad.requests() >= MANY_FAILURES)
+                            : bad.stored() >= LEAST_OTHER_ERRORS
+                                    && inside.share() >= OTHER_ERROR_SHARE
+                                    && ChangePointSearch.isKnown(run.usual());
+            found.add(
+                    anomalyOf(
+                            fails ? Anomaly.Kind.FAILURES : Anomaly.Kind.OTHER_ERRORS,
+                            subject,
+                            run,
+                            bad.requests() - run.usual().share() * inside.all().requests(),
+                            isHarmful,
+                            run.usual().bad()));
+        }
+    }
+
+    private void addDelays(SeriesKey ofAll, List<SeriesKey> routes) {
+        Map<SeriesKey, TimeSeries> members = new LinkedHashMap<>();
+        long bytes = 0;
+        for (SeriesKey key : routes) {
+            TimeSeries one = series.sum(List.of(key));
+            addDelaysOf(key, Map.of(key, one));
+            if (routes.size() <= MAX_POOLED) {
+                members.put(key, one);
+                bytes += one.memoryBytes();
+                series.hold(bytes);
+            }
+        }
+        if (members.size() > 1) {
+            addDelaysOf(ofAll, members);
+        }
+        series.forgetRoutes();
+    }
+
+    /** Of the periods that several limits show, that of the highest has the clearest edges. */
+    private void addDelaysOf(SeriesKey subject, Map<SeriesKey, TimeSeries> members) {
+        List<Anomaly> kept = new ArrayList<>();
+        for (Signal signal : DelaySignal.of(members, series.grid())) {
+            for (ChangePointSearch.Run run :
+                    ChangePointSearch.in(signal, series.grid(), Double.POSITIVE_INFINITY)) {
+                Anomaly anomaly = delayOf(subject, members, run);
+                double known =
+                        kept.stream()
+                                .filter(
+                                        one ->
+                                                one.isHarmful()
+                                                        && one.from() < anomaly.to()
+                                                        && anomaly.from() < one.to())
+                                .mapToDouble(Anomaly::harm)
+                                .sum();
+                if (anomaly.harm() > 0 && known < MOST * anomaly.harm()) {
+                    kept.add(anomaly);
+                }
+            }
+        }
+        found.addAll(kept);
+    }
+
+    private Anomaly delayOf(
+            SeriesKey subject, Map<SeriesKey, TimeSeries> members, ChangePointSearch.Run run) {
+        Baseline usual = run.usual();
+        Anomaly.Level inside = levelOf(run);
+        double unusual = 1 - usual.share() / inside.share();
+        double added = 0;
+        double usualTime = 0;
+        RequestSums good = RequestSums.NONE;
+        for (var limit : usual.limits().buckets().entrySet()) {
+            TimeSeries times = members.get(limit.getKey());
+            RequestSums slow = times.between(run.from(), run.to(), limit.getValue());
+            int start = usual.end() - TimeGrid.USUAL;
+            RequestSums before =
+                    times.between(start, usual.end())
+                            .minus(times.between(start, usual.end(), limit.getValue()));
+            TimeSeries requests = series.requestsTo(subject.service(), limit.getKey().route());
+            added +=
+                    unusual
+                            * (subject.kind() == SeriesKey.Kind.CALLS && slow.calls() > 0
+                                    ? slow.millis()
+                                            * (1
+                                                    - slow.requests()
+                                                            * before.meanCalls()
+                                                            / slow.calls())
+                                    : slow.millis() - slow.requests() * before.meanMillis());
+            usualTime +=
+                    times.between(run.from(), run.to()).requests()
+                            * requests.between(start, usual.end()).meanMillis();
+            // The figure before is that of the routes that are slow now, in the same proportions.
+            good =
+                    good.plus(
+                            new RequestSums(
+                                    slow.requests(),
+                                    slow.stored(),
+                                    slow.requests() * before.meanCalls(),
+                                    slow.requests() * before.meanMillis()));
+        }
+        boolean isHarmful =
+                ChangePointSearch.isKnown(usual)
+                        && inside.some().stored() >= LEAST_REQUESTS
+                        && (run.badSteps() >= LEAST_SLOW_STEPS || added >= 2 * LONG_MILLIS)
+                        && (added >= LEAST_ADDED_MILLIS
+                                || (inside.share() >= 0.5
+                                        && inside.some().stored() >= LEAST_PREVAILING))
+                        && (added >= ADDED_SHARE * usualTime
+                                || added >= HANG_MILLIS * inside.some().requests());
+        return anomalyOf(Anomaly.Kind.DELAY, subject, run, added, isHarmful, good);
+    }
+
+    private static Anomaly.Level levelOf(ChangePointSearch.Run run) {
+        Signal.Limits limits = run.usual().limits();
+        return new Anomaly.Level(
+                limits.all(run.from(), run.to()), limits.bad(run.from(), run.to()));
+    }
+
+    private static Anomaly anomalyOf(
+            Anomaly.Kind kind,
+            SeriesKey subject,
+            ChangePointSearch.Run run,
+            double harm,
+            boolean isHarmful,
+            RequestSums before) {
+        int slack = 3 * (run.to() - run.from() - run.badSteps()) / Math.max(1, run.badSteps());
+        // The first and the last step lie only in part within the period.
+        Signal.Limits limits = run.usual().limits();
+        Anomaly.Level inner =
+                new Anomaly.Level(
+                        limits.all(run.from() + 1, run.to() - 1),
+                        limits.bad(run.from() + 1, run.to() - 1));
+        boolean isClearer =
+                kind.isError()
+                        && inner.some().stored() >= LEAST_REQUESTS
+                        && inner.share() > levelOf(run).share();
+        return new Anomaly(
+                kind,
+                subject,
+                run.from(),
+                run.to(),
+                run.isOver(),
+                slack,
+                harm,
+                isHarmful,
+                run.usual().limits().buckets(),
+                new Anomaly.Level(run.usual().all(), before),
+                isClearer ? inner : levelOf(run),
+                _ -> 0);
+    }
+}

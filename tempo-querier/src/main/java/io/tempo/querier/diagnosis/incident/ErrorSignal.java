@@ -1,0 +1,47 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.Maps;
+
+import io.tempo.core.config.Limits;
+import io.tempo.core.index.tracerows.SeriesKey;
+
+import java.util.List;
+import java.util.Map;
+
+/** Some requests, of which those with an error are bad. */
+record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
+        implements Signal, Signal.Limits {
+
+    @Override
+    public boolean mayBeBad(int step) {
+        return errors.stored(step, step + 1) > 0;
+    }
+
+    @Override
+    public double stored(int from, int to) {
+        return all(from, to).stored();
+    }
+
+    @Override
+    public Limits limitsAt(int step) {
+        return this;
+    }
+
+    /** An error may count in a later step than its request, whose span may also be missing. */
+    @Override
+    public RequestSums all(int from, int to) {
+        RequestSums all = requests.between(from, to);
+        RequestSums bad = bad(from, to);
+        return all.requests() < bad.requests() ? bad : all;
+    }
+
+    @Override
+    public RequestSums bad(int from, int to) {
+        return errors.between(from, to);
+    }
+
+    @Override
+    public Map<SeriesKey, Integer> buckets() {
+        return Maps.toMap(keys, _ -> 0);
+    }
+}

@@ -1,0 +1,381 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.tracerows.SeriesKey;
+import io.tempo.core.names.Operations;
+import io.tempo.core.names.Services;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.changes.BadCalls;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.count.Count;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
+import io.tempo.querier.diagnosis.population.Population;
+
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Describes a finding by the rows of its time: its cause, its harm and one figure. For one thread.
+ */
+final class IncidentDescriber {
+
+    private static final int MAX_CONSEQUENCES = 3;
+    private static final int MAX_ROUTES = 5;
+
+    /** Once split traces are joined, at least this share of a period's errors must remain. */
+    private static final double CONFIRMED_SHARE = 0.2;
+
+    private final DetectedIncident finding;
+    private final Fault fault;
+    private final Population population;
+    private final boolean withAttributes;
+    private final IncidentText wording;
+
+    /** The period that names the incident, and the one that has its figure. */
+    private Anomaly cause;
+
+    private Anomaly measured;
+    private String kind;
+    private String title;
+    private String operation = "";
+    private String query;
+    private double requests;
+    private boolean isEstimate;
+
+    /** Whether most of these requests failed, as their joined traces show. */
+    private boolean hasFailed;
+
+    private List<ErrorReport.Root> routes = List.of();
+    private IncidentReport.Cause error;
+    private ChangeReport.Example example;
+    private List<ErrorImpact.Field> shared = List.of();
+    private long firstMillis;
+    private long lastMillis;
+
+    /**
+     * The population has the traces of the query in the time of the finding, and counts their
+     * errors.
+     */
+    IncidentDescriber(DetectedIncident finding, Population population, boolean withAttributes) {
+        this.finding = finding;
+        this.fault = finding.fault();
+        this.population = population;
+        this.withAttributes = withAttributes;
+        wording =
+                new IncidentText(
+                        fault.graph(),
+                        Services.shortener(finding.series().services()),
+                        finding.series().grid());
+        cause = fault.cause(finding.kind());
+        measured = fault.inOneRoute(cause);
+        firstMillis = 1000 * finding.start();
+        lastMillis = 1000 * finding.end() - 1;
+    }
+
+    /** The incident; empty if it hit none of the traces. */
+    Optional<Incident> incident(IncidentReport.Comparison compared) throws InterruptedException {
+        boolean hits =
+                finding.isSilence()
+                        ? describeSilence()
+                        : finding.kind().isError() ? describeErrors() : describeDelay();
+        if (!hits) {
+            return Optional.empty();
+        }
+        // The first and the last request give the times within their steps.
+        long step = 1000L * finding.series().grid().stepSeconds();
+        long start = Math.clamp(firstMillis, 1000 * finding.start(), 1000 * finding.start() + step);
+        long end = 1000 * finding.end();
+        end = finding.isOngoing() ? end : Math.clamp(lastMillis + 1, end - step, end);
+        String harm =
+                finding.isSilence()
+                        ? wording.missing(cause, finding)
+                        : wording.harm(
+                                error == null
+                                        ? Anomaly.Kind.DELAY
+                                        : hasFailed
+                                                ? Anomaly.Kind.FAILURES
+                                                : Anomaly.Kind.OTHER_ERRORS,
+                                Math.round(requests),
+                                isEstimate,
+                                routes);
+        IncidentText.Figure figure = wording.figure(measured);
+        return Optional.of(
+                new Incident(
+                        finding.id().text(),
+                        kind,
+                        wording.serviceOf(cause, fault.suspect(cause.kind())),
+                        operation,
+                        title,
+                        harm,
+                        figure.text(),
+                        title + ": " + harm + "; " + figure.text(),
+                        start,
+                        Math.max(start, end),
+                        finding.isOngoing(),
+                        Figures.rounded(figure.before()),
+                        Figures.rounded(figure.inside()),
+                        Math.round(requests),
+                        isEstimate,
+                        routes.stream().limit(MAX_ROUTES).toList(),
+                        error,
+                        shared,
+                        finding.isSilence() ? null : release(),
+                        consequences(),
+                        query,
+                        example,
+                        compared));
+    }
+
+    /** The version of another service says nothing about the one that is at fault. */
+    private IncidentReport.Release release() {
+        CallGraph.Node suspect = fault.suspect(cause.kind());
+        boolean isOwn = !suspect.isService() || suspect.name().equals(cause.subject().service());
+        return isOwn ? Releases.behind(cause, finding.series()).orElse(null) : null;
+    }
+
+    private boolean describeSilence() {
+        kind = "fewer_calls";
+        // The first and the last step lie only in part within the silence.
+        boolean isTotal =
+                finding.series()
+                                .sum(cause.buckets().keySet())
+                                .stored(cause.from() + 1, cause.to() - 1)
+                        == 0;
+        title = wording.silence(cause, fault.silentConsumer(), finding.isOngoing(), isTotal);
+        requests = cause.inside().some().requests();
+        isEstimate = requests != cause.inside().some().stored();
+        String service = cause.subject().service();
+        SeriesKey busiest =
+                Collections.max(
+                        cause.buckets().keySet(),
+                        Comparator.comparingDouble(
+                                key ->
+                                        finding.series()
+                                                .sum(List.of(key))
+                                                .stored(
+                                                        cause.from() - TimeGrid.USUAL,
+                                                        cause.from())));
+        operation = service.isEmpty() ? "" : busiest.route();
+        query =
+                service.isEmpty()
+                        ? "{ }"
+                        : "{ "
+                                + (cause.subject().route().isEmpty()
+                                        ? Services.condition(service)
+                                        : Operations.condition(service, operation))
+                                + " }";
+        return true;
+    }
+
+    private boolean describeErrors() throws InterruptedException {
+        List<ErrorReport.Group> all =
+                ErrorGroups.groupsOf(population).stream().filter(group -> !group.noise()).toList();
+        List<Anomaly> anomalies =
+                fault.anomalies().stream()
+                        .filter(anomaly -> anomaly.kind() == finding.kind())
+                        .toList();
+        Set<String> ids = all.stream().map(ErrorReport.Group::id).collect(Collectors.toSet());
+        List<ErrorReport.Group> groups =
+                all.stream()
+                        .filter(
+                                group ->
+                                        anomalies.stream()
+                                                .anyMatch(
+                                                        anomaly ->
+                                                                isOf(
+                                                                        group,
+                                                                        anomaly.subject(),
+                                                                        ids)))
+                        .toList();
+        requests =
+                Math.max(
+                        groups.stream()
+                                .mapToLong(
+                                        group ->
+                                                finding.kind() == Anomaly.Kind.FAILURES
+                                                        ? group.failed()
+                                                        : group.refused() + group.cancelled())
+                                .sum(),
+                        groups.stream().mapToLong(ErrorReport.Group::requests).max().orElse(0));
+        boolean isWhole =
+                population.selection().isEverything()
+                        && !(finding.isFailing() && finding.isOngoing());
+        if (requests == 0
+                || (isWhole
+                        && !finding.isOngoing()
+                        && requests
+                                < CONFIRMED_SHARE
+                                        * cause.harm()
+                                        / Math.max(1, cause.inside().some().meanCalls()))) {
+            return false;
+        }
+        ErrorReport.Group first =
+                groups.stream()
+                        .filter(group -> isOf(group, cause.subject(), ids))
+                        .findFirst()
+                        .orElse(groups.getFirst());
+        hasFailed = 2.0 * groups.stream().mapToLong(ErrorReport.Group::failed).sum() > requests;
+        kind = finding.isFailing() ? "failing" : "errors";
+        operation = first.operation();
+        query = first.query();
+        isEstimate = groups.stream().anyMatch(ErrorReport.Group::estimated);
+        routes = mostFirst(groups.stream().flatMap(group -> group.roots().stream()));
+        error = new IncidentReport.Cause(first.id(), first.exceptionType(), first.message());
+        ErrorReport.Example newest = first.examples().getFirst();
+        example = new ChangeReport.Example(newest.traceID(), newest.spanID());
+        firstMillis = groups.stream().mapToLong(ErrorReport.Group::firstUnixMs).min().orElseThrow();
+        lastMillis = groups.stream().mapToLong(ErrorReport.Group::lastUnixMs).max().orElseThrow();
+        if (withAttributes) {
+            shared =
+                    BadCalls.failed(cause.subject().service(), operation)
+                            .shared(population, example);
+        }
+        title = wording.errors(cause, first);
+        // Time-outs are the consequence of what was slow below them.
+        if (IncidentText.isTimeout(first)
+                && fault.anomalies().stream()
+                        .anyMatch(one -> one.kind() == Anomaly.Kind.DELAY && one.isHarmful())) {
+            Anomaly delay = fault.cause(Anomaly.Kind.DELAY);
+            CallGraph.Node slow = fault.suspect(Anomaly.Kind.DELAY);
+            if (!slow.equals(fault.suspect(cause.kind())) || slow.isService()) {
+                cause = delay;
+                title = wording.delay(delay, slow) + ", and requests time out";
+            }
+        }
+        return true;
+    }
+
+    /** An error may get another key when its trace is joined, but stays in its operation. */
+    private static boolean isOf(ErrorReport.Group group, SeriesKey subject, Set<String> ids) {
+        if (ids.contains(subject.error())) {
+            return group.id().equals(subject.error());
+        }
+        return Services.isShownAs(subject.service(), group.service())
+                && (subject.error().isEmpty()
+                        ? group.failed() > 0
+                        : subject.operation().equals(group.operation()));
+    }
+
+    private boolean describeDelay() throws InterruptedException {
+        Map<SeriesKey, Integer> buckets = new HashMap<>();
+        double expected = 0;
+        for (Anomaly anomaly : fault.worstOfEachSubject(Anomaly.Kind.DELAY)) {
+            if (anomaly.isHarmful() || anomaly.equals(cause)) {
+                buckets.putAll(anomaly.buckets());
+                expected += anomaly.inside().some().stored();
+            }
+        }
+        SlowRequests slow = SlowRequests.of(population, buckets, expected);
+        Optional<SlowRequests.Slowest> slowest = slow.slowest();
+        if (slowest.isEmpty()) {
+            return false;
+        }
+        SlowRequests.Slowest span = slowest.get();
+        kind = IncidentText.hasMoreCalls(measured) ? "more_calls" : "slower";
+        CallGraph.Node suspect = fault.suspect(Anomaly.Kind.DELAY);
+        long callers =
+                fault.anomalies().stream()
+                        .filter(
+                                one ->
+                                        one.kind() == Anomaly.Kind.DELAY
+                                                && fault.graph()
+                                                        .suspectOf(one.subject())
+                                                        .equals(suspect))
+                        .map(one -> one.subject().service())
+                        .distinct()
+                        .count();
+        title =
+                !suspect.isService() && callers > 1
+                        ? wording.slowFor(suspect, callers)
+                        : wording.delay(measured, suspect);
+        operation = span.operation();
+        query =
+                population
+                        .selection()
+                        .spans("{ " + Operations.condition(span.service(), operation) + " }")
+                        .query();
+        requests = new Count(slow.traces(), slow.isExact() ? 0 : slow.traces()).rounded();
+        isEstimate = !slow.isExact();
+        routes =
+                mostFirst(
+                        slow.roots().stream()
+                                .map(
+                                        root ->
+                                                new ErrorReport.Root(
+                                                        wording.shown(root.service()),
+                                                        root.operation(),
+                                                        root.requests())));
+        example = span.example();
+        firstMillis = 1000 * slow.seconds().getMin();
+        lastMillis = 1000 * slow.seconds().getMax() + 999;
+        double added =
+                measured.inside().some().meanMillis() - measured.before().some().meanMillis();
+        if (withAttributes
+                && example != null
+                && kind.equals("slower")
+                && span.millis() > added / 2) {
+            shared =
+                    BadCalls.slowerThan(
+                                    span.service(),
+                                    operation,
+                                    Math.max(span.millis() / 2, span.millis() - added / 2))
+                            .shared(population, example);
+        }
+        return true;
+    }
+
+    private static List<ErrorReport.Root> mostFirst(Stream<ErrorReport.Root> roots) {
+        Map<List<String>, Long> sums =
+                roots.collect(
+                        Collectors.groupingBy(
+                                root -> List.of(root.service(), root.operation()),
+                                Collectors.summingLong(ErrorReport.Root::requests)));
+        return sums.entrySet().stream()
+                .map(
+                        sum ->
+                                new ErrorReport.Root(
+                                        sum.getKey().getFirst(),
+                                        sum.getKey().getLast(),
+                                        sum.getValue()))
+                .sorted(
+                        Comparator.comparingLong((ErrorReport.Root root) -> -root.requests())
+                                .thenComparing(ErrorReport.Root::operation)
+                                .thenComparing(ErrorReport.Root::service))
+                .toList();
+    }
+
+    /** A slower route, and the worst period of each other suspect unless it repeats the cause. */
+    private List<String> consequences() {
+        Set<CallGraph.Node> told = new HashSet<>(List.of(fault.graph().suspectOf(cause.subject())));
+        Stream<String> others =
+                Arrays.stream(Anomaly.Kind.values())
+                        .flatMap(one -> fault.worstOfEachSubject(one).stream())
+                        .filter(
+                                anomaly ->
+                                        finding.kind() != Anomaly.Kind.BLACKOUT
+                                                && (anomaly.isHarmful()
+                                                        || anomaly.kind() == Anomaly.Kind.SILENCE))
+                        .filter(
+                                anomaly ->
+                                        anomaly.kind() != cause.kind()
+                                                || !anomaly.subject()
+                                                        .service()
+                                                        .equals(cause.subject().service()))
+                        .filter(anomaly -> told.add(fault.graph().suspectOf(anomaly.subject())))
+                        .map(anomaly -> wording.consequence(fault.inOneRoute(anomaly)));
+        return Stream.concat(fault.slowerThan(measured).map(wording::slowerRoute).stream(), others)
+                .limit(MAX_CONSEQUENCES)
+                .toList();
+    }
+}

@@ -1,0 +1,60 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.hash.Hashing;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.time.format.ResolverStyle;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Names an incident by its first step and its cause, such as {@code 20260314-090700-3fa9c1}. The
+ * incident can thus be found again, although nothing is stored.
+ *
+ * @param second in unix time; the text has it in UTC
+ * @param cause six hexadecimal digits
+ */
+public record IncidentId(long second, String cause) {
+
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss")
+                    .withResolverStyle(ResolverStyle.STRICT)
+                    .withZone(ZoneOffset.UTC);
+
+    private static final Pattern TEXT = Pattern.compile("([12]\\d{7}-\\d{6})-([0-9a-f]{6})");
+
+    static IncidentId of(long second, Anomaly.Kind kind, String suspect) {
+        return new IncidentId(
+                second,
+                Hashing.farmHashFingerprint64()
+                        .hashString(kind + " " + suspect, StandardCharsets.UTF_8)
+                        .toString()
+                        .substring(0, 6));
+    }
+
+    /** Reads a {@link #text}; empty if it is none. */
+    public static Optional<IncidentId> parse(String text) {
+        Matcher parts = TEXT.matcher(text);
+        try {
+            return parts.matches()
+                    ? Optional.of(
+                                    new IncidentId(
+                                            TIME.parse(parts.group(1), Instant::from)
+                                                    .getEpochSecond(),
+                                            parts.group(2)))
+                            .filter(id -> id.second >= 0)
+                    : Optional.empty();
+        } catch (DateTimeParseException _) {
+            return Optional.empty();
+        }
+    }
+
+    public String text() {
+        return TIME.format(Instant.ofEpochSecond(second)) + "-" + cause;
+    }
+}

@@ -1,0 +1,268 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.tracerows.SeriesKey;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.count.Count;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The sentences of an incident.
+ *
+ * @param services gives the name in answers for the full name of a service
+ */
+record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid grid) {
+
+    private static final int MAX_MESSAGE = 80;
+    private static final int MAX_NAME = 60;
+    private static final int NAMED_ROUTES = 2;
+
+    private static final Pattern REFUSED =
+            Pattern.compile("(?i)ECONNREFUSED|connection( to \\S+)? refused|actively refused");
+    private static final Pattern NOT_FOUND =
+            Pattern.compile("(?i)ENOTFOUND|UnknownHost|no such host|name or service not known");
+    private static final Pattern TIMEOUT =
+            Pattern.compile("(?i)time(d | |d|-)?out|deadline.exceeded");
+
+    /** The name of a database, such as {@code postgresql db-1:5433/orders}. */
+    private static final Pattern DATABASE = Pattern.compile("(\\S+) [^ /]+/(\\D.*)");
+
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("HH:mm:ss 'UTC'").withZone(ZoneOffset.UTC);
+
+    /** A figure before and during a period, and both in words. */
+    record Figure(double before, double inside, String text) {}
+
+    String shown(String service) {
+        return services.apply(service);
+    }
+
+    private String nameOf(CallGraph.Node node) {
+        if (node.isService()) {
+            return node.name().isEmpty() ? "(unnamed service)" : shown(node.name());
+        }
+        Matcher database = DATABASE.matcher(node.name());
+        return database.matches() ? database.group(1) + " " + database.group(2) : node.name();
+    }
+
+    private String ownerOf(Anomaly anomaly) {
+        return nameOf(CallGraph.service(anomaly.subject().service()));
+    }
+
+    /** The suspect if that is a service, and else the service that calls it. */
+    String serviceOf(Anomaly cause, CallGraph.Node suspect) {
+        String service = suspect.isService() ? suspect.name() : cause.subject().service();
+        return service.isEmpty() ? "" : shown(service);
+    }
+
+    static boolean isTimeout(ErrorReport.Group group) {
+        return !group.waitingFor().isEmpty() || TIMEOUT.matcher(textOf(group)).find();
+    }
+
+    private static String textOf(ErrorReport.Group group) {
+        return group.exceptionType() + " " + group.code() + " " + group.message();
+    }
+
+    /** Such as "postgresql shop refuses connections", or "orders throws NumberFormatException". */
+    String errors(Anomaly cause, ErrorReport.Group group) {
+        CallGraph.Node suspect = graph.suspectOf(cause.subject());
+        String name = nameOf(suspect);
+        String with =
+                group.message().isBlank()
+                        ? ""
+                        : " with “" + cut(group.message(), MAX_MESSAGE) + "”";
+        if (!suspect.equals(CallGraph.service(cause.subject().service()))) {
+            if (REFUSED.matcher(textOf(group)).find()) {
+                return name + " refuses connections";
+            }
+            if (NOT_FOUND.matcher(textOf(group)).find()) {
+                return name + " cannot be found";
+            }
+            return isTimeout(group)
+                    ? name + " does not answer in time"
+                    : "Calls to " + name + " fail" + with;
+        }
+        String type = group.exceptionType().substring(group.exceptionType().lastIndexOf('.') + 1);
+        if (group.refused() > group.failed()) {
+            return name + " refuses requests" + with;
+        }
+        return type.matches("\\w+(Exception|Error)")
+                ? name + " throws " + cut(type, MAX_NAME)
+                : name + " fails" + with;
+    }
+
+    static boolean hasMoreCalls(Anomaly delay) {
+        return delay.subject().kind() == SeriesKey.Kind.CALLS;
+    }
+
+    /** Such as "postgresql shop is slow for catalog". */
+    String delay(Anomaly delay, CallGraph.Node suspect) {
+        SeriesKey subject = delay.subject();
+        String owner = ownerOf(delay);
+        CallGraph.Node called = graph.suspectOf(subject);
+        boolean isNamed = !called.equals(CallGraph.service(subject.service()));
+        if (hasMoreCalls(delay)) {
+            return owner
+                    + (isNamed ? " calls " + nameOf(called) + " more often" : " makes more calls");
+        }
+        return switch (subject.kind()) {
+            case OWN_CODE -> owner + " is slow in its own code";
+            case QUEUE -> "Messages wait longer for " + owner;
+            case NETWORK ->
+                    suspect.equals(called)
+                            ? "Calls to " + nameOf(called) + " are slow outside its spans"
+                            : "Calls from " + owner + " are slow outside their callees' spans";
+            default ->
+                    isNamed
+                            ? nameOf(called) + " is slow for " + owner
+                            : "Calls from " + owner + " are slow";
+        };
+    }
+
+    /** Such as "postgresql shop is slow for 3 services". */
+    String slowFor(CallGraph.Node dependency, long services) {
+        return nameOf(dependency) + " is slow for " + Figures.count(services, "service");
+    }
+
+    /**
+     * A collector that is late looks like a service that is down, so this says only what was sent.
+     */
+    String silence(Anomaly silence, String consumer, boolean isOngoing, boolean isTotal) {
+        if (silence.subject().kind() != SeriesKey.Kind.REQUESTS) {
+            return ownerOf(silence)
+                    + (isOngoing ? " has taken " : " took ")
+                    + (isTotal ? "no" : "hardly any")
+                    + " messages"
+                    + (consumer.isEmpty() ? "" : " in " + cut(consumer, MAX_NAME));
+        }
+        boolean isAll = silence.kind() == Anomaly.Kind.BLACKOUT;
+        String subject = isAll ? "Every service" : ownerOf(silence);
+        return subject
+                + (isOngoing ? " has sent " : " sent ")
+                + (isTotal ? "nothing" : "hardly anything")
+                + (isOngoing
+                        ? " since "
+                                + TIME.format(Instant.ofEpochSecond(grid.second(silence.from())))
+                        : "");
+    }
+
+    /** The harm of a silence. That of an ongoing one counts up to the end of the time range. */
+    String missing(Anomaly silence, DetectedIncident finding) {
+        int end = Math.min(silence.to(), grid.stepOf(finding.end() + grid.stepSeconds() - 1));
+        if (silence.subject().kind() == SeriesKey.Kind.QUEUE) {
+            return shown(silence.subject().otherService())
+                    + " sent "
+                    + Figures.count(
+                            Math.round(silence.exposureUntil().applyAsDouble(end)), "message");
+        }
+        double missing = silence.missingBefore(end);
+        return "about %s are missing"
+                .formatted(
+                        Figures.count(
+                                new Count(missing, missing).rounded(),
+                                silence.subject().kind() == SeriesKey.Kind.MESSAGES
+                                        ? "message"
+                                        : silence.kind() == Anomaly.Kind.BLACKOUT
+                                                ? "call"
+                                                : "request"));
+    }
+
+    /** Such as "242 requests failed in GET /products and POST /checkout". */
+    String harm(
+            Anomaly.Kind kind, long requests, boolean isEstimate, List<ErrorReport.Root> routes) {
+        String verb =
+                switch (kind) {
+                    case FAILURES -> " failed";
+                    case DELAY -> requests == 1 ? " was slow" : " were slow";
+                    default -> " had the error";
+                };
+        List<String> names =
+                new ArrayList<>(
+                        routes.stream()
+                                .map(route -> cut(route.operation(), MAX_NAME))
+                                .distinct()
+                                .toList());
+        if (names.size() > NAMED_ROUTES) {
+            names.subList(NAMED_ROUTES, names.size()).clear();
+            names.add("others");
+        }
+        String last = names.isEmpty() ? "" : names.removeLast();
+        String where =
+                last.isEmpty()
+                        ? ""
+                        : " in "
+                                + (names.isEmpty() ? "" : String.join(", ", names) + " and ")
+                                + last;
+        return (isEstimate ? "about " : "") + Figures.count(requests, "request") + verb + where;
+    }
+
+    Figure figure(Anomaly anomaly) {
+        RequestSums before = anomaly.before().some();
+        RequestSums inside = anomaly.inside().some();
+        if (anomaly.kind().isError()) {
+            String route = anomaly.subject().route();
+            String shares =
+                    (anomaly.hasUsualLevel()
+                                    ? Figures.percent(anomaly.before().share()) + " → "
+                                    : "")
+                            + Figures.percent(anomaly.inside().share());
+            return new Figure(
+                    anomaly.hasUsualLevel() ? anomaly.before().share() : 0,
+                    anomaly.inside().share(),
+                    shares
+                            + " of "
+                            + (route.isEmpty() ? "the requests to " : cut(route, MAX_NAME) + " in ")
+                            + ownerOf(anomaly));
+        }
+        if (anomaly.kind() != Anomaly.Kind.DELAY) {
+            double minutes =
+                    (double) (grid.second(anomaly.to()) - grid.second(anomaly.from())) / 60;
+            double usual = 60 * before.requests() / grid.stepSeconds();
+            double now = inside.requests() / minutes;
+            return new Figure(usual, now, Figures.change(usual, now) + " a minute");
+        }
+        return hasMoreCalls(anomaly)
+                ? new Figure(
+                        before.meanCalls(),
+                        inside.meanCalls(),
+                        Figures.change(before.meanCalls(), inside.meanCalls()) + " calls a request")
+                : new Figure(
+                        before.meanMillis(),
+                        inside.meanMillis(),
+                        Figures.duration(before.meanMillis())
+                                + " → "
+                                + Figures.duration(inside.meanMillis()));
+    }
+
+    /** A period that follows from the cause of an incident, in one line. */
+    String consequence(Anomaly anomaly) {
+        String what =
+                switch (anomaly.kind()) {
+                    case DELAY -> delay(anomaly, graph.suspectOf(anomaly.subject()));
+                    case FAILURES -> ownerOf(anomaly) + " fails";
+                    case OTHER_ERRORS -> ownerOf(anomaly) + " has errors";
+                    case SILENCE, BLACKOUT -> ownerOf(anomaly) + " gets less work";
+                };
+        return what + ": " + figure(anomaly).text();
+    }
+
+    /** A route that suffers more from a delay than the figure of its incident says. */
+    String slowerRoute(Anomaly delay) {
+        return cut(delay.subject().route(), MAX_NAME) + " is slower still: " + figure(delay).text();
+    }
+
+    private static String cut(String text, int most) {
+        String line = text.strip().lines().findFirst().orElse("");
+        return line.codePointCount(0, line.length()) <= most
+                ? line
+                : line.substring(0, line.offsetByCodePoints(0, most - 1)) + "…";
+    }
+}

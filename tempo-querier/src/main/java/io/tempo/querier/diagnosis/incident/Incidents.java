@@ -1,0 +1,376 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.counts.Stratum;
+import io.tempo.core.index.tracerows.RouteSeries;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.changes.Changes;
+import io.tempo.querier.diagnosis.incident.IncidentReport.Comparison;
+import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.population.Population;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Finds the incidents of a selection. Calls block, and fail as those of the source do. */
+public final class Incidents {
+
+    /** Each incident costs a pass over the rows of its time. */
+    private static final int MAX_INCIDENTS = 50;
+
+    /** The attributes of so many incidents are compared, which reads their traces. */
+    private static final int WITH_ATTRIBUTES = 3;
+
+    /** The hour of the usual level, and an hour for the start of what is already under way. */
+    private static final int STEPS_BEFORE = 2 * TimeGrid.USUAL;
+
+    /** So many steps after the range show whether an incident has ended; if not, more are read. */
+    private static final List<Integer> STEPS_AFTER =
+            List.of(3 * TimeGrid.SLICE, 6 * TimeGrid.USUAL);
+
+    /** The spans of the last minute are costly to read, so only a range that has them does. */
+    private static final long RECENT_SECONDS = 60;
+
+    /** SDKs export every five seconds, and collectors add their own delay. */
+    private static final long ARRIVAL_SECONDS = 15;
+
+    /** A filter has no stored series, so it looks back less far if that adds more traces. */
+    private static final double FILTERED_TRACES = 1_000_000;
+
+    /**
+     * The start of an incident may be so much later than that in an id which was made during it.
+     */
+    private static final long MOVED_SECONDS = 600;
+
+    private static final long DAY_SECONDS = 86_400;
+
+    /** Of a baseline, if its incident is shorter. */
+    private static final int BASELINE_STEPS = 4 * TimeGrid.SLICE;
+
+    private static final int LEAST_BASELINE_STEPS = 6;
+
+    private static final Comparator<DetectedIncident> WORST_FIRST =
+            Comparator.comparing(DetectedIncident::kind)
+                    .thenComparingDouble(one -> -one.fault().worst().harm());
+
+    private static final Comparator<DetectedIncident> AS_LISTED =
+            Comparator.comparingLong(
+                            (DetectedIncident one) -> one.isOngoing() ? Long.MIN_VALUE : -one.end())
+                    .thenComparing(WORST_FIRST);
+
+    private final DiagnosisSession session;
+    private final Selection selection;
+    private final int stepSeconds;
+    private final long rangeEnd;
+
+    /** Also those that ended before the range. */
+    private final List<DetectedIncident> findings = new ArrayList<>();
+
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    /** The findings that have silenced a service in which the filter had traces. */
+    private final Set<DetectedIncident> silencing = new HashSet<>();
+
+    /** The traces of the filter; null without one. */
+    private Population filtered;
+
+    /** What an answer has beside the incidents and their figures. */
+    public enum Detail {
+        /** What the calls of the first incidents share. */
+        ATTRIBUTES,
+        /** The comparison of the first incident with the time before. */
+        CHANGES
+    }
+
+    private Incidents(DiagnosisSession session, Selection selection) throws InterruptedException {
+        this.session = session;
+        this.selection = selection;
+        stepSeconds = TimeGrid.stepFor(selection.seconds());
+        rangeEnd =
+                Math.clamp(
+                        session.now().getEpochSecond(),
+                        selection.startSeconds(),
+                        selection.endSeconds());
+        findInAllTraces();
+        if (!selection.isEverything()) {
+            findInFilteredTraces();
+        }
+    }
+
+    /** The incidents that reach into the time range, and hit a request that the query selects. */
+    public static IncidentReport find(
+            DiagnosisSession session, Selection selection, Set<Detail> details)
+            throws InterruptedException {
+        Incidents all = new Incidents(session, selection);
+        return all.report(all.inRange(), details);
+    }
+
+    /**
+     * The incident with an id, or none. The start in the id of an ongoing incident may still move,
+     * so it is the nearest one with the same cause.
+     *
+     * @param query a TraceQL search, as the one that listed it
+     */
+    public static IncidentReport withId(
+            DiagnosisSession session, String query, IncidentId id, Set<Detail> details)
+            throws InterruptedException {
+        long hour = (long) TimeGrid.USUAL * RouteSeries.STEP_SECONDS;
+        long start = Math.max(0, id.second() - hour / 4);
+        Incidents all = new Incidents(session, Selection.of(query, start, start + hour));
+        Optional<DetectedIncident> found = all.nearest(id);
+        if (found.filter(DetectedIncident::isOngoing).isPresent()
+                && all.rangeEnd < session.now().getEpochSecond()) {
+            // Its figures then reach up to the present, as far as one range can.
+            all = new Incidents(session, Selection.of(query, start, start + 6 * hour));
+            found = all.nearest(id);
+        }
+        return all.report(found.stream().toList(), details);
+    }
+
+    private Optional<DetectedIncident> nearest(IncidentId id) throws InterruptedException {
+        return inRange().stream()
+                .filter(one -> one.id().cause().equals(id.cause()))
+                .filter(
+                        one ->
+                                one.start() - MOVED_SECONDS <= id.second()
+                                        && id.second() <= one.end())
+                .min(Comparator.comparingLong(one -> Math.abs(one.start() - id.second())));
+    }
+
+    private void findInAllTraces() throws InterruptedException {
+        long now = session.now().getEpochSecond();
+        for (int after : STEPS_AFTER) {
+            long horizon = horizonAfter((long) after * stepSeconds);
+            TimeGrid grid = gridUpTo(horizon);
+            SeriesSet series = allSeries(grid);
+            List<Anomaly> anomalies = AnomalyDetector.in(series);
+            int arrived = grid.stepOf(Math.min(horizon + 1, now - ARRIVAL_SECONDS));
+            CallGraph graph = new CallGraph(series);
+            anomalies.addAll(
+                    SilenceDetector.in(series, graph, Math.clamp(arrived, 0, grid.steps())));
+            findings.clear();
+            Fault.among(anomalies, graph)
+                    .forEach(fault -> findings.add(DetectedIncident.of(fault, series, rangeEnd)));
+            if (horizon >= now - RECENT_SECONDS
+                    || findings.stream().noneMatch(one -> one.isIn(selection) && one.isCutOff())) {
+                break;
+            }
+        }
+    }
+
+    /** The last second that is read in order to look so many seconds beyond the range. */
+    private long horizonAfter(long seconds) {
+        return Math.max(
+                rangeEnd,
+                Math.min(rangeEnd + seconds, session.now().getEpochSecond() - RECENT_SECONDS));
+    }
+
+    private TimeGrid gridUpTo(long horizon) {
+        long start = selection.startSeconds() - (long) STEPS_BEFORE * stepSeconds;
+        return TimeGrid.covering(start, horizon, stepSeconds);
+    }
+
+    private SeriesSet allSeries(TimeGrid grid) throws InterruptedException {
+        long last =
+                Math.min(
+                        grid.second(grid.steps()) - 1,
+                        Math.max(rangeEnd, session.now().getEpochSecond() - RECENT_SECONDS));
+        return new SeriesSet(
+                grid,
+                session.routes(
+                        Selection.of("", grid.firstSecond(), Math.max(grid.firstSecond(), last)),
+                        grid.stepSeconds()),
+                session::holdJoin);
+    }
+
+    /** Adds what hits so few requests that it stands out only among those of the filter. */
+    private void findInFilteredTraces() throws InterruptedException {
+
+        long start = selection.startSeconds();
+        long back = (long) STEPS_BEFORE * stepSeconds;
+        while (back > Math.min(selection.seconds(), (long) TimeGrid.USUAL * stepSeconds)
+                && session.tracesIn(selection.during(start - back, start)) > FILTERED_TRACES) {
+            back /= 2;
+        }
+        long after =
+                back == (long) STEPS_BEFORE * stepSeconds
+                        ? (long) STEPS_AFTER.getFirst() * stepSeconds
+                        : 0;
+        long end = horizonAfter(after);
+        TimeGrid grid = TimeGrid.covering(start - back, end, stepSeconds);
+        Selection time =
+                selection.during(Math.max(0, after > 0 ? grid.firstSecond() : start - back), end);
+        filtered = Population.of(session, time, time.seconds());
+        // The steps have the same numbers as those of all traces, so that periods can be compared.
+        TimeGrid shared = gridUpTo(end);
+        SeriesSet series = new SeriesSet(shared, filtered.routes(stepSeconds), session::holdJoin);
+        warnings.addAll(filtered.warnings());
+        findings.removeIf(one -> one.isSilence() && !hadRequests(series, one.fault().worst()));
+        List<DetectedIncident> known = List.copyOf(findings);
+        known.stream()
+                .filter(
+                        one ->
+                                one.fault().anomalies().stream()
+                                        .anyMatch(
+                                                anomaly ->
+                                                        anomaly.kind() == Anomaly.Kind.SILENCE
+                                                                && hadRequests(series, anomaly)))
+                .forEach(silencing::add);
+        for (Fault fault : Fault.among(AnomalyDetector.in(series), new CallGraph(series))) {
+            DetectedIncident finding = DetectedIncident.of(fault, series, rangeEnd);
+            // Among the traces of a query for errors, any rare error seems to fail all requests.
+            if (!finding.isFailing()
+                    && known.stream().noneMatch(one -> one.fault().covers(fault))) {
+                findings.add(finding);
+            }
+        }
+    }
+
+    private static boolean hadRequests(SeriesSet series, Anomaly silence) {
+        return series.sum(silence.buckets().keySet())
+                        .stored(silence.from() - TimeGrid.USUAL, silence.from())
+                > 0;
+    }
+
+    private List<DetectedIncident> inRange() throws InterruptedException {
+        List<DetectedIncident> found = new ArrayList<>();
+        for (DetectedIncident one : findings) {
+            if (one.isIn(selection) && !(one.isSilence() && isDaily(one))) {
+                found.add(one);
+            }
+        }
+        return found;
+    }
+
+    /** Whether the same traffic stopped at about the same time on the day before. */
+    private boolean isDaily(DetectedIncident silence) throws InterruptedException {
+        long start = silence.start() - DAY_SECONDS;
+        long margin = Math.max(600, 2L * stepSeconds);
+        if (start < 3 * margin) {
+            return false;
+        }
+        SeriesSet series =
+                allSeries(TimeGrid.covering(start - 3 * margin, start + 3 * margin, stepSeconds));
+        TimeSeries requests = series.sum(silence.fault().worst().buckets().keySet());
+        TimeGrid grid = series.grid();
+        double before =
+                requests.stored(grid.stepOf(start - 3 * margin), grid.stepOf(start - margin));
+        double after =
+                requests.stored(grid.stepOf(start + margin), grid.stepOf(start + 3 * margin));
+        return before >= SilenceDetector.LEAST_MISSING
+                && after <= SilenceDetector.SILENT_SHARE * before;
+    }
+
+    private IncidentReport report(List<DetectedIncident> found, Set<Detail> details)
+            throws InterruptedException {
+        if (found.size() > MAX_INCIDENTS) {
+            warnings.add(
+                    "These are the worst %d of %d incidents. Choose a shorter time to see all."
+                            .formatted(MAX_INCIDENTS, found.size()));
+        }
+        List<DetectedIncident> listed =
+                found.stream()
+                        .sorted(
+                                Comparator.comparing((DetectedIncident one) -> !one.isOngoing())
+                                        .thenComparing(WORST_FIRST))
+                        .limit(MAX_INCIDENTS)
+                        .sorted(AS_LISTED)
+                        .toList();
+        List<Incident> incidents = new ArrayList<>();
+        for (DetectedIncident one : listed) {
+            boolean withAttributes =
+                    details.contains(Detail.ATTRIBUTES) && incidents.size() < WITH_ATTRIBUTES;
+            Comparison times = one.isFailing() ? null : comparisonOf(one);
+            Optional<Incident> incident =
+                    new IncidentDescriber(one, populationOf(one, selection), withAttributes)
+                            .incident(times);
+            if (incident.isEmpty() && silencing.contains(one)) {
+                // A service that is down has no spans in the requests that it fails.
+                incident =
+                        new IncidentDescriber(
+                                        one,
+                                        populationOf(one, selection.everything()),
+                                        withAttributes)
+                                .incident(times);
+            }
+            incident.ifPresent(incidents::add);
+        }
+        Comparison first = incidents.isEmpty() ? null : incidents.getFirst().compared();
+        ChangeReport changes =
+                details.contains(Detail.CHANGES) && first != null ? compare(first) : null;
+        warnings.addAll(session.unreadable());
+        return new IncidentReport(incidents, 1000L * stepSeconds, changes, List.copyOf(warnings));
+    }
+
+    /** Some traces in the time of a finding. What has always failed counts only in the range. */
+    private Population populationOf(DetectedIncident finding, Selection traces)
+            throws InterruptedException {
+        long start =
+                finding.isFailing() && finding.isOngoing()
+                        ? Math.max(finding.start(), selection.startSeconds())
+                        : finding.start();
+        Selection time =
+                traces.during(
+                        start,
+                        Math.max(start, finding.isOngoing() ? finding.end() : finding.end() - 1));
+        return !traces.isEverything() && !finding.isSilence()
+                ? filtered.during(time.startSeconds(), time.endSeconds(), Stratum.Kind.ERROR)
+                : Population.of(session, time, time.seconds(), Stratum.Kind.ERROR);
+    }
+
+    private ChangeReport compare(Comparison times) throws InterruptedException {
+        Selection current = selection.during(times.start(), times.end());
+        Selection baseline = selection.during(times.baselineStart(), times.baselineEnd());
+        return (filtered == null
+                        ? Changes.between(session, current, baseline)
+                        : Changes.within(filtered, current, baseline))
+                .report(false, true);
+    }
+
+    /**
+     * The steps at the edges are only in part within the incident, so a longer one does without
+     * them. The baseline avoids the incidents that ended before, or else the recovery from one
+     * would be a change.
+     */
+    private Comparison comparisonOf(DetectedIncident finding) {
+        long length = finding.end() - finding.start();
+        long margin = length > 4L * stepSeconds ? stepSeconds : 0;
+        long wanted =
+                Math.clamp(
+                        length,
+                        (long) BASELINE_STEPS * stepSeconds,
+                        (long) TimeGrid.USUAL * stepSeconds);
+        long earliest = finding.start() - (long) TimeGrid.USUAL * stepSeconds;
+        long least = (long) LEAST_BASELINE_STEPS * stepSeconds;
+        long to = finding.start();
+        long from = to - wanted;
+        List<DetectedIncident> ended =
+                findings.stream()
+                        .filter(
+                                one ->
+                                        !one.isOngoing()
+                                                && one.start() < finding.start()
+                                                && one.end() <= finding.start() + stepSeconds)
+                        .sorted(Comparator.comparingLong(one -> -one.end()))
+                        .toList();
+        for (DetectedIncident earlier : ended) {
+            if (to - earlier.end() > least) {
+                from = Math.max(from, earlier.end() + stepSeconds);
+            } else if (earlier.start() < to && earlier.start() > earliest && !earlier.isFailing()) {
+                to = earlier.start();
+                from = to - wanted;
+            }
+        }
+        return new Comparison(
+                finding.start() + margin,
+                finding.isOngoing() ? finding.end() : finding.end() - margin - 1,
+                Math.max(0, from),
+                Math.max(0, to - 1));
+    }
+}

@@ -1,0 +1,101 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.Maps;
+
+import io.tempo.core.index.tracerows.Deployment;
+import io.tempo.core.index.tracerows.SeriesKey;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Finds the version that the bad requests of a period ran in, if it was new. */
+final class Releases {
+
+    /** A rollout takes a while to do harm. It is a quarter of an hour at the finest step. */
+    private static final int LEAD_STEPS = 3 * TimeGrid.SLICE;
+
+    /** The share of the first bad requests that the version must have. */
+    private static final double MOST = 0.8;
+
+    private Releases() {}
+
+    static Optional<IncidentReport.Release> behind(Anomaly anomaly, SeriesSet series) {
+        List<Deployment> deployments = series.deploymentsOf(anomaly.buckets().keySet());
+        int end = Math.min(anomaly.to(), anomaly.from() + TimeGrid.SLICE);
+        Map<Deployment, Double> bad =
+                Maps.toMap(
+                        deployments,
+                        deployment ->
+                                anomaly.buckets().entrySet().stream()
+                                        .mapToDouble(
+                                                limit ->
+                                                        series.sum(
+                                                                        List.of(limit.getKey()),
+                                                                        deployment::equals)
+                                                                .between(
+                                                                        anomaly.from(),
+                                                                        end,
+                                                                        limit.getValue())
+                                                                .requests())
+                                        .sum());
+        double all = bad.values().stream().mapToDouble(Double::doubleValue).sum();
+        return deployments.stream()
+                .filter(one -> !one.version().isEmpty() && all > 0 && bad.get(one) >= MOST * all)
+                .findFirst()
+                .flatMap(one -> ifNew(one, anomaly, series));
+    }
+
+    private static Optional<IncidentReport.Release> ifNew(
+            Deployment affected, Anomaly anomaly, SeriesSet series) {
+        List<SeriesKey> routes =
+                series.keysOf(anomaly.subject().service(), key -> key.kind().isTraffic());
+        TimeSeries own = series.sum(routes, affected::equals);
+        TimeSeries others =
+                series.sum(
+                        routes,
+                        one ->
+                                one.environment().equals(affected.environment())
+                                        && !one.equals(affected));
+        // The version may have run before and been taken back, so only its latest run counts.
+        int first = anomaly.to();
+        for (int step = anomaly.to() - 1;
+                step >= anomaly.from() - LEAD_STEPS - TimeGrid.SLICE;
+                step--) {
+            if (own.stored(step, step + 1) > 0) {
+                first = step;
+            } else if (step < anomaly.from()
+                    && first - step >= TimeGrid.SLICE
+                    && others.stored(step, first) > 0) {
+                break;
+            }
+        }
+        int start = first;
+        if (start < anomaly.from() - LEAD_STEPS
+                || others.stored(start - TimeGrid.USUAL, start) == 0) {
+            return Optional.empty();
+        }
+        int latest = start;
+        while (others.stored(latest - 1, latest) == 0) {
+            latest--;
+        }
+        int end = latest;
+        return series.deploymentsOf(routes).stream()
+                .filter(
+                        one ->
+                                one.environment().equals(affected.environment())
+                                        && !one.equals(affected))
+                .max(
+                        Comparator.comparingDouble(
+                                one ->
+                                        series.sum(routes, one::equals)
+                                                .stored(end - TimeGrid.SLICE / 5, end)))
+                .map(
+                        previous ->
+                                new IncidentReport.Release(
+                                        affected.version(),
+                                        previous.version(),
+                                        1000 * series.grid().second(start)));
+    }
+}

@@ -1,0 +1,175 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.Maps;
+import com.google.common.collect.Multimaps;
+
+import io.tempo.core.index.tracerows.Deployment;
+import io.tempo.core.index.tracerows.RouteSeries;
+import io.tempo.core.index.tracerows.SeriesKey;
+import io.tempo.core.index.tracerows.SeriesList;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** All series of routes in the time of a grid. Not thread-safe. */
+final class SeriesSet {
+
+    private final TimeGrid grid;
+
+    /** By pooled key, in an order that does not depend on how the traces are stored. */
+    private final Map<SeriesKey, List<Term>> terms;
+
+    private final Map<SeriesKey, List<SeriesKey>> ofAllRoutes;
+    private final Map<String, List<SeriesKey>> byService;
+    private final Map<List<String>, TimeSeries> traffic = new HashMap<>();
+    private final LongConsumer memory;
+    private long trafficBytes;
+
+    /** One stored series. */
+    private record Term(RouteSeries series, int number) {
+        SeriesKey key() {
+            return series.keys().get(number);
+        }
+    }
+
+    /**
+     * The series of a list.
+     *
+     * @param memory counts the bytes of the sums that are in use, and fails if they are too many
+     */
+    SeriesSet(TimeGrid grid, SeriesList list, LongConsumer memory) {
+        this.memory = memory;
+        this.grid = grid;
+        Map<SeriesKey, List<Term>> found = new HashMap<>();
+        for (RouteSeries one : list.terms()) {
+            for (int number = 0; number < one.keys().size(); number++) {
+                found.computeIfAbsent(one.keys().get(number).pooled(), _ -> new ArrayList<>())
+                        .add(new Term(one, number));
+            }
+        }
+        terms = new LinkedHashMap<>();
+        new TreeMap<>(Maps.uniqueIndex(found.keySet(), SeriesKey::text))
+                .values()
+                .forEach(key -> terms.put(key, found.get(key)));
+        ofAllRoutes = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::ofAllRoutes));
+        byService = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::service));
+    }
+
+    TimeGrid grid() {
+        return grid;
+    }
+
+    /** The pooled keys of all series. */
+    Set<SeriesKey> keys() {
+        return terms.keySet();
+    }
+
+    /** The keys that differ only in their route, by what they share. */
+    Map<SeriesKey, List<SeriesKey>> ofAllRoutes() {
+        return ofAllRoutes;
+    }
+
+    Set<String> services() {
+        return byService.keySet();
+    }
+
+    List<SeriesKey> keysOf(String service, Predicate<SeriesKey> test) {
+        return byService.getOrDefault(service, List.of()).stream().filter(test).toList();
+    }
+
+    /** The sum of the series with some pooled keys. */
+    TimeSeries sum(Collection<SeriesKey> keys) {
+        return sum(keys, _ -> true);
+    }
+
+    /** The same for some deployments. */
+    TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
+        List<Term> some = termsOf(keys).filter(term -> test.test(term.key().deployment())).toList();
+        return new TimeSeries(
+                grid.steps(), consumer -> some.forEach(term -> visit(term, consumer)));
+    }
+
+    private Stream<Term> termsOf(Collection<SeriesKey> keys) {
+        return keys.stream().flatMap(key -> terms.getOrDefault(key, List.of()).stream());
+    }
+
+    private void visit(Term term, TimeSeries.Consumer consumer) {
+        double weight = term.key().adjustedCount();
+        long stored = term.series.stepSeconds();
+        term.series.forEach(
+                term.number,
+                (step, bucket, requests, calls, micros) -> {
+                    long second = step * stored - grid.firstSecond();
+                    if (second >= 0 && second < (long) grid.steps() * grid.stepSeconds()) {
+                        consumer.accept(
+                                (int) (second / grid.stepSeconds()),
+                                bucket,
+                                weight,
+                                requests,
+                                calls,
+                                micros);
+                    }
+                });
+    }
+
+    /** The deployments that some series have, in a fixed order. */
+    List<Deployment> deploymentsOf(Collection<SeriesKey> keys) {
+        return termsOf(keys)
+                .map(term -> term.key().deployment())
+                .distinct()
+                .sorted(
+                        Comparator.comparing(Deployment::environment)
+                                .thenComparing(Deployment::version))
+                .toList();
+    }
+
+    /** The requests to a route; to all routes of the service if it is "". */
+    TimeSeries requestsTo(String service, String route) {
+        return traffic.computeIfAbsent(
+                List.of(service, route),
+                _ ->
+                        keptSum(
+                                keysOf(
+                                        service,
+                                        key ->
+                                                key.kind().isTraffic()
+                                                        && (route.isEmpty()
+                                                                || key.route().equals(route)))));
+    }
+
+    /** The requests to all services. */
+    TimeSeries allRequests() {
+        return traffic.computeIfAbsent(
+                List.of(),
+                _ -> keptSum(keys().stream().filter(key -> key.kind().isTraffic()).toList()));
+    }
+
+    private TimeSeries keptSum(Collection<SeriesKey> keys) {
+        TimeSeries sum = sum(keys);
+        trafficBytes += sum.memoryBytes();
+        hold(0);
+        return sum;
+    }
+
+    /** Counts the memory of the sums that a search holds at this moment. */
+    void hold(long bytes) {
+        memory.accept(trafficBytes + bytes);
+    }
+
+    /** Drops the series of single routes that {@link #requestsTo} has kept. */
+    void forgetRoutes() {
+        if (traffic.keySet().removeIf(key -> !key.isEmpty() && !key.getLast().isEmpty())) {
+            trafficBytes = traffic.values().stream().mapToLong(TimeSeries::memoryBytes).sum();
+        }
+    }
+}

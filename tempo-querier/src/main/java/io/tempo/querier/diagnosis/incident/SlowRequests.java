@@ -1,0 +1,235 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.Iterables;
+import com.google.common.math.LongMath;
+
+import io.tempo.core.index.tracerows.HashIndex;
+import io.tempo.core.index.tracerows.PackedColumns;
+import io.tempo.core.index.tracerows.SeriesKey;
+import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.index.tracerows.TraceRows;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.count.CountedRowGroup;
+import io.tempo.querier.diagnosis.count.FindSpanIds;
+import io.tempo.querier.diagnosis.count.KeyBloomFilter;
+import io.tempo.querier.diagnosis.count.ListSlowRequests;
+import io.tempo.querier.diagnosis.count.OrphanSpans;
+import io.tempo.querier.diagnosis.count.RowsResult;
+import io.tempo.querier.diagnosis.count.SelectedTraces;
+import io.tempo.querier.diagnosis.count.TraceRange;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.population.Population;
+import io.tempo.querier.job.SourceFragments;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+
+/** The traces of a selection in which some series of routes were slow. For one thread. */
+public final class SlowRequests {
+
+    /** Of a time with more traces, only a sample is read. */
+    private static final double READ_TRACES = 100_000;
+
+    /** A sample is made larger until it can be expected to have so many slow requests. */
+    private static final double LEAST_SLOW_REQUESTS = 300;
+
+    private final DiagnosisSession session;
+    private final HashIndex traces = new HashIndex(0);
+    private final Map<Operation, Double> roots = new HashMap<>();
+    private final Map<Operation, Spans> operations = new HashMap<>();
+    private final LongSummaryStatistics seconds = new LongSummaryStatistics();
+    private TraceRange extent;
+    private boolean isExact = true;
+    private double weightedTraces;
+
+    /**
+     * The operation that took most of the time, and a span of it.
+     *
+     * @param service the full name
+     * @param example null if its block could not be read
+     * @param millis the duration of the example
+     */
+    public record Slowest(
+            String service, String operation, ChangeReport.Example example, double millis) {}
+
+    private record Span(long trace, int id, long nanos, SourceFragments source) {}
+
+    /** The time of the slow spans of one operation, and some of these. */
+    private static final class Spans {
+
+        private static final int KEPT = 15;
+
+        long micros;
+
+        /** Those of the lowest trace keys, which do not depend on how the traces are stored. */
+        final TreeMap<Long, Span> some = new TreeMap<>();
+
+        void add(Span span, long more) {
+            micros = LongMath.saturatedAdd(micros, more);
+            some.put(TraceOrder.mix(span.trace), span);
+            if (some.size() > KEPT) {
+                some.pollLastEntry();
+            }
+        }
+
+        Span typical() {
+            return some.values().stream()
+                    .sorted(Comparator.comparingLong(Span::nanos))
+                    .toList()
+                    .get(some.size() / 2);
+        }
+    }
+
+    private SlowRequests(DiagnosisSession session) {
+        this.session = session;
+    }
+
+    /**
+     * Reads the rows of a population.
+     *
+     * @param slowBuckets as in {@link ListSlowRequests}
+     * @param expected about how many stored requests are slow
+     */
+    public static SlowRequests of(
+            Population population, Map<SeriesKey, Integer> slowBuckets, double expected)
+            throws InterruptedException {
+        SlowRequests slow = new SlowRequests(population.session());
+        Selection time = population.selection();
+        SelectedTraces all =
+                time.isEverything()
+                        ? SelectedTraces.ofAll(
+                                new TraceRange(time.startSeconds(), time.endSeconds(), 0, 1, false),
+                                KeyBloomFilter.NONE)
+                        : population.choice();
+        double wanted =
+                Math.max(READ_TRACES / slow.session.tracesIn(time), LEAST_SLOW_REQUESTS / expected);
+        // A power of two stays the same while the blocks of this time are merged.
+        double share = wanted >= 1 ? 1 : Math.scalb(2.0, Math.getExponent(wanted));
+        slow.extent = all.extent().withShare(Math.min(share, all.extent().share()));
+        SelectedTraces choice =
+                new SelectedTraces(
+                        slow.extent, all.filter(), all.split(), all.selected(), all.splitWeight());
+        slow.isExact = Population.splitWeight(choice) == 1;
+        population.range().ask(new ListSlowRequests(choice, slowBuckets), false, slow::add);
+        return slow;
+    }
+
+    private void add(SourceFragments source, RowsResult answer) {
+        TraceRows rows = answer.fragments();
+        PackedColumns list = answer.list();
+        long salt = CountedRowGroup.saltOf(source.tenant());
+        for (int row = 0; row < list.rows(); row++) {
+            SpanType top = rows.spanType(rows.top(row));
+            SpanType span = rows.spanType(list.getInt(ListSlowRequests.SPAN_TYPE, row));
+            double weight = top.adjustedCount() / extent.share();
+            long key = rows.hash(row) + salt;
+            isExact &= weight == 1;
+            int known = traces.size();
+            weightedTraces += traces.add(key) == known ? weight : 0;
+
+            if (top.isRoot()) {
+                SpanType name = Objects.requireNonNullElse(rows.name(row), top);
+                roots.merge(new Operation(name.service(), name.operation()), weight, Double::sum);
+            }
+            seconds.accept(list.get(ListSlowRequests.SECOND, row));
+            operations
+                    .computeIfAbsent(
+                            new Operation(span.service(), span.operation()), _ -> new Spans())
+                    .add(
+                            new Span(
+                                    key,
+                                    list.getInt(ListSlowRequests.SPAN_ID, row),
+                                    list.get(ListSlowRequests.SPAN_NANOS, row),
+                                    source),
+                            list.get(ListSlowRequests.MICROS, row));
+        }
+        session.hold(traces.memoryBytes());
+    }
+
+    /** Whether all traces were read, and none stands for others. */
+    public boolean isExact() {
+        return isExact;
+    }
+
+    /** The number of traces, with those that sampling has dropped. */
+    public double traces() {
+        return weightedTraces;
+    }
+
+    /** The seconds at which the slow requests count, in unix time. */
+    public LongSummaryStatistics seconds() {
+        return seconds;
+    }
+
+    /** The root operations of the traces, by the full names of their services, in any order. */
+    public List<ErrorReport.Root> roots() {
+        return roots.entrySet().stream()
+                .map(
+                        root ->
+                                new ErrorReport.Root(
+                                        root.getKey().service(),
+                                        root.getKey().name(),
+                                        Math.round(root.getValue())))
+                .toList();
+    }
+
+    /** Reads the ids of the example; empty if no request was slow. */
+    public Optional<Slowest> slowest() throws InterruptedException {
+        var most =
+                operations.entrySet().stream()
+                        .max(
+                                Comparator.comparingLong(
+                                                (Map.Entry<Operation, Spans> one) ->
+                                                        one.getValue().micros)
+                                        .thenComparing(one -> one.getKey().text()));
+        if (most.isEmpty()) {
+            return Optional.empty();
+        }
+        Span span = most.get().getValue().typical();
+        List<ChangeReport.Example> found = new ArrayList<>();
+        session.queries()
+                .ask(
+                        new FindSpanIds(
+                                extent,
+                                HashIndex.of(LongStream.of(span.trace)),
+                                HashIndex.of(
+                                        LongStream.of(OrphanSpans.keyOf(span.trace, span.id)))),
+                        List.of(span.source),
+                        (_, answer) -> {
+                            PackedColumns ids = answer.list();
+                            if (ids.rows() > 0) {
+                                TraceId trace =
+                                        new TraceId(
+                                                ids.get(FindSpanIds.TRACE_ID_HIGH, 0),
+                                                ids.get(FindSpanIds.TRACE_ID_LOW, 0));
+                                found.add(
+                                        new ChangeReport.Example(
+                                                trace.toHex(),
+                                                HexFormat.of()
+                                                        .toHexDigits(ids.get(FindSpanIds.ID, 0))));
+                            }
+                        });
+        Operation operation = most.get().getKey();
+        return Optional.of(
+                new Slowest(
+                        operation.service(),
+                        operation.name(),
+                        Iterables.getFirst(found, null),
+                        Figures.millis(span.nanos)));
+    }
+}

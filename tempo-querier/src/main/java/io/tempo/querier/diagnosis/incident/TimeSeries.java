@@ -1,0 +1,143 @@
+package io.tempo.querier.diagnosis.incident;
+
+/**
+ * The cells of some series, added up so that the sums of any steps and buckets take constant time.
+ * Immutable.
+ */
+final class TimeSeries {
+
+    private static final int REQUESTS = 0;
+    private static final int STORED = 1;
+    private static final int CALLS = 2;
+    private static final int MILLIS = 3;
+
+    /** The numbers that make up {@link RequestSums}. */
+    static final int FIELDS = 4;
+
+    /** For each step, how many steps before it have cells. */
+    private final char[] rows;
+
+    /** A bit for each bucket that has cells. */
+    private final long buckets;
+
+    private final int width;
+
+    /** By row and bucket, the sums of all earlier rows in that bucket and the higher ones. */
+    private final double[] sums;
+
+    /** Gives cells to a consumer, as often as it is asked to. */
+    @FunctionalInterface
+    interface Cells {
+        void forEach(Consumer consumer);
+    }
+
+    /** Takes a cell whose stored requests each stand for {@code weight} requests. */
+    @FunctionalInterface
+    interface Consumer {
+        void accept(int step, int bucket, double weight, long requests, long calls, long micros);
+    }
+
+    TimeSeries(int steps, Cells cells) {
+        rows = new char[steps + 1];
+        long[] seen = {0};
+        cells.forEach(
+                (step, bucket, _, _, _, _) -> {
+                    rows[step + 1] = 1;
+                    seen[0] |= 1L << bucket;
+                });
+        for (int step = 0; step < steps; step++) {
+            rows[step + 1] = (char) (rows[step + 1] + rows[step]);
+        }
+        buckets = seen[0];
+        width = FIELDS * (Long.bitCount(buckets) + 1);
+        sums = new double[(rows[steps] + 1) * width];
+        cells.forEach(
+                (step, bucket, weight, requests, calls, micros) -> {
+                    int at = position(step + 1, bucket);
+                    sums[at + REQUESTS] += weight * (double) requests;
+                    sums[at + STORED] += (double) requests;
+                    sums[at + CALLS] += weight * (double) calls;
+                    sums[at + MILLIS] += weight * (double) micros / 1000;
+                });
+        for (int row = width; row < sums.length; row += width) {
+            for (int at = row + width - FIELDS - 1; at >= row; at--) {
+                sums[at] += sums[at + FIELDS];
+            }
+            for (int at = row; at < row + width; at++) {
+                sums[at] += sums[at - width];
+            }
+        }
+    }
+
+    private int position(int step, int bucket) {
+        return rows[Math.clamp(step, 0, rows.length - 1)] * width
+                + FIELDS * Long.bitCount(buckets & ((1L << bucket) - 1));
+    }
+
+    /** The sums from one step to before another, which may lie outside the grid. */
+    RequestSums between(int from, int to) {
+        return between(from, to, 0);
+    }
+
+    /** The same for a bucket and the higher ones. */
+    RequestSums between(int from, int to, int bucket) {
+        int start = position(from, bucket);
+        int end = position(to, bucket);
+        return sums[end + STORED] == sums[start + STORED]
+                ? RequestSums.NONE
+                : new RequestSums(
+                        sums[end + REQUESTS] - sums[start + REQUESTS],
+                        sums[end + STORED] - sums[start + STORED],
+                        sums[end + CALLS] - sums[start + CALLS],
+                        sums[end + MILLIS] - sums[start + MILLIS]);
+    }
+
+    /** The stored requests from one step to before another. */
+    double stored(int from, int to) {
+        return stored(from, to, 0);
+    }
+
+    /** The same for a bucket and the higher ones. */
+    double stored(int from, int to, int bucket) {
+        return sums[position(to, bucket) + STORED] - sums[position(from, bucket) + STORED];
+    }
+
+    /** Adds the fields of the requests before a step, in a bucket and the higher ones. */
+    void addBefore(int step, int bucket, double[] fields) {
+        int at = position(step, bucket);
+        for (int field = 0; field < FIELDS; field++) {
+            fields[field] += sums[at + field];
+        }
+    }
+
+    static RequestSums sumsOf(double[] fields) {
+        return new RequestSums(fields[REQUESTS], fields[STORED], fields[CALLS], fields[MILLIS]);
+    }
+
+    /** Raises the number of each step to the highest bucket that has a request in that step. */
+    void raiseToHighestBuckets(byte[] highest) {
+        for (int step = 0; step < highest.length; step++) {
+            while (rows[step + 1] > rows[step] && stored(step, step + 1, highest[step] + 1) > 0) {
+                highest[step]++;
+            }
+        }
+    }
+
+    /** The sums of the bucket that has the median; the steps must have requests. */
+    RequestSums median(int from, int to) {
+        int start = position(from, 0) + REQUESTS;
+        int end = position(to, 0) + REQUESTS;
+        double half = (sums[end] - sums[start]) / 2;
+        long higher = buckets;
+        for (int at = FIELDS; sums[end + at] - sums[start + at] > half; at += FIELDS) {
+            higher &= higher - 1;
+        }
+        int bucket = Long.numberOfTrailingZeros(higher);
+        return between(from, to, bucket).minus(between(from, to, bucket + 1));
+    }
+
+    /** Heap bytes, about. */
+    long memoryBytes() {
+        return (long) Character.BYTES * rows.length + (long) Double.BYTES * sums.length;
+    }
+}

@@ -1,0 +1,188 @@
+package io.tempo.querier.diagnosis.map;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.core.calls.CallTarget;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.Count;
+import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
+import io.tempo.querier.diagnosis.map.ServiceMap.Node;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Puts calls on edges. A call that no span answers goes to the service that otherwise answers such
+ * calls: that service is down, or its span has not arrived. A call with an error is never left out.
+ */
+final class CallEdges {
+    /**
+     * SDKs export every five seconds. Until then, a call to a service looks like an external one.
+     */
+    private static final long ARRIVING_SECONDS = 15;
+
+    /** How long before the range a service that is down may have answered last. */
+    private static final long LOOKBACK_SECONDS = 3600;
+
+    private final MapSource source;
+    private final Selection traces;
+
+    private final Callees callees = new Callees();
+
+    private record Ends(String from, String to) {}
+
+    CallEdges(MapSource source, Selection traces) {
+        this.source = source;
+        this.traces = traces;
+    }
+
+    List<Edge> find(List<CallGroup> calls, long nowSeconds) throws InterruptedException {
+        List<CallGroup> groups = new ArrayList<>(calls);
+        callees.learn(groups);
+        var failed = groups.stream().filter(group -> group.outcome() == SpanOutcome.FAILED);
+        if (failed.anyMatch(group -> isExternal(group) || group.lacksDatabase())) {
+            lookBack();
+        }
+        Predicate<CallGroup> ambiguous =
+                group ->
+                        !group.isAnswered()
+                                && group.outcome() == SpanOutcome.OK
+                                && callees.of(group).size() > 1;
+        long leftOut = count(groups, ambiguous);
+        groups.removeIf(ambiguous);
+        Map<Ends, List<CallGroup>> edges = byEnds(groups);
+        leftOut += removeArriving(edges, nowSeconds);
+        if (leftOut > 0) {
+            source.warn(
+                    "Successful calls that are left out because no span says yet which service"
+                            + " answered: "
+                            + leftOut);
+        }
+        Set<Ends> stopped = stopped(edges, nowSeconds);
+        boolean isExact = source.population().isCertain();
+        return edges.entrySet().stream()
+                .map(
+                        edge ->
+                                edge(
+                                        edge.getKey(),
+                                        edge.getValue(),
+                                        stopped.contains(edge.getKey()),
+                                        isExact))
+                .toList();
+    }
+
+    /**
+     * The edges without calls since their caller began to fail. Some clients make no span if they
+     * cannot connect, so that no call shows the failure.
+     */
+    private Set<Ends> stopped(Map<Ends, List<CallGroup>> edges, long nowSeconds)
+            throws InterruptedException {
+        Set<Ends> stopped = new HashSet<>();
+        for (Outage outage : Outage.ongoingIn(source.population(), nowSeconds - ARRIVING_SECONDS)) {
+            List<CallGroup> since = source.callsSince(outage.startSeconds());
+            since.removeIf(group -> !group.caller().equals(outage.service()));
+            if (2 * count(since, group -> group.outcome() == SpanOutcome.FAILED)
+                    >= outage.failed()) {
+                continue;
+            }
+            for (Ends ends : Sets.difference(edges.keySet(), byEnds(since).keySet())) {
+                if (ends.from().equals(Node.serviceId(outage.service()))
+                        && outage.misses(count(edges.get(ends), _ -> true))) {
+                    stopped.add(ends);
+                }
+            }
+        }
+        return stopped;
+    }
+
+    /** Learns from the time before, and from the traces that the query does not select. */
+    private void lookBack() throws InterruptedException {
+        long start = Math.max(0, traces.startSeconds() - LOOKBACK_SECONDS);
+        long end = traces.equals(traces.everything()) ? traces.startSeconds() : traces.endSeconds();
+        if (start < end) {
+            callees.learn(source.usualCalls(Selection.of("", start, end)));
+        }
+    }
+
+    /** Removes external servers that only the last seconds show, and counts their calls. */
+    private long removeArriving(Map<Ends, List<CallGroup>> edges, long nowSeconds)
+            throws InterruptedException {
+        long start = Math.max(traces.startSeconds(), nowSeconds - ARRIVING_SECONDS);
+        Predicate<CallGroup> mayArrive = one -> one.outcome() == SpanOutcome.OK && isExternal(one);
+        List<Ends> doubtful = new ArrayList<>(edges.keySet());
+        doubtful.removeIf(ends -> !edges.get(ends).stream().allMatch(mayArrive));
+        if (doubtful.isEmpty() || start >= traces.endSeconds() || !source.population().isExact()) {
+            return 0;
+        }
+        Map<Ends, List<CallGroup>> newest = byEnds(source.callsSince(start));
+        long removed = 0;
+        for (Ends ends : doubtful) {
+            long calls = count(edges.get(ends), _ -> true);
+            if (count(newest.getOrDefault(ends, List.of()), _ -> true) >= calls) {
+                edges.remove(ends);
+                removed += calls;
+            }
+        }
+        return removed;
+    }
+
+    private boolean isExternal(CallGroup group) {
+        return group.target().kind() == CallTarget.Kind.EXTERNAL && callees.of(group).isEmpty();
+    }
+
+    private Map<Ends, List<CallGroup>> byEnds(List<CallGroup> groups) {
+        Function<CallGroup, Ends> ends =
+                one -> new Ends(Node.serviceId(one.caller()), calleeId(one));
+        return groups.stream().collect(groupingBy(ends, HashMap::new, toList()));
+    }
+
+    private String calleeId(CallGroup group) {
+        Set<String> services = group.isAnswered() ? Set.of(group.callee()) : callees.of(group);
+        if (services.size() == 1) {
+            return Node.serviceId(services.iterator().next());
+        }
+        CallTarget target = callees.targetOf(group);
+        String name = target.name().isEmpty() ? target.rpcService() : target.name();
+        return Node.id(target.kind(), name.isEmpty() ? "unknown" : name);
+    }
+
+    private static Edge edge(Ends ends, List<CallGroup> groups, boolean stopped, boolean isExact) {
+        Predicate<CallGroup> failed = group -> group.outcome() == SpanOutcome.FAILED;
+        boolean toService = ends.to().startsWith(Node.serviceId(""));
+        List<String> conditions =
+                groups.stream().map(CallGroup::condition).distinct().sorted().toList();
+
+        return new Edge(
+                ends.from(),
+                ends.to(),
+                count(groups, _ -> true),
+                count(groups, failed),
+                count(groups, group -> group.outcome() == SpanOutcome.REFUSED),
+                toService ? count(groups, failed.and(group -> !group.isAnswered())) : 0,
+                stopped,
+                (double) CallGroup.p95(groups) / 1e6,
+                false,
+                !isExact || sum(groups, _ -> true).isEstimate(),
+                conditions.size() == 1
+                        ? conditions.getFirst()
+                        : "((" + String.join(") || (", conditions) + "))");
+    }
+
+    private static long count(List<CallGroup> groups, Predicate<CallGroup> wanted) {
+        return sum(groups, wanted).rounded();
+    }
+
+    private static Count sum(List<CallGroup> groups, Predicate<CallGroup> wanted) {
+        return groups.stream().filter(wanted).map(CallGroup::calls).reduce(Count.NONE, Count::plus);
+    }
+}

@@ -1,0 +1,157 @@
+package io.tempo.querier.diagnosis.map;
+
+import static io.tempo.querier.diagnosis.map.MapFields.CALLER;
+import static io.tempo.querier.diagnosis.map.MapFields.OUTCOME;
+import static io.tempo.querier.diagnosis.map.MapFields.SERVICE;
+import static io.tempo.querier.diagnosis.map.MapFields.TARGET;
+
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
+
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.calls.CallTarget;
+import io.tempo.core.calls.Calls;
+import io.tempo.core.index.tracerows.Durations;
+import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.traceql.metrics.Series;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.CallCounts;
+import io.tempo.querier.diagnosis.count.Count;
+import io.tempo.querier.diagnosis.count.Histogram;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * Calls of one service with the same target and outcome.
+ *
+ * @param callee the service whose spans answer them; "" if none do
+ * @param durations theirs; none if the calls were only counted
+ */
+record CallGroup(
+        String caller,
+        String callee,
+        CallTarget target,
+        SpanOutcome outcome,
+        Count calls,
+        List<Weighted> durations) {
+    /** Less is what remains of calls that were all taken back. */
+    private static final double LEAST_CALLS = 1e-3;
+
+    /** Durations of which each stands for so many calls; see {@link CallCounts.Group#weight}. */
+    record Weighted(Histogram durations, double weight) {}
+
+    /** The groups of some counted calls. */
+    static List<CallGroup> of(CallCounts counts) {
+        Table<String, SpanType.Call, List<Weighted>> byCall = HashBasedTable.create();
+        counts.groups()
+                .forEach(
+                        (group, durations) -> {
+                            if (!group.isRequest()) {
+                                byCall.row(group.service())
+                                        .computeIfAbsent(group.call(), _ -> new ArrayList<>())
+                                        .add(new Weighted(durations, group.weight()));
+                            }
+                        });
+        List<CallGroup> groups = new ArrayList<>();
+        for (var cell : byCall.cellSet()) {
+            List<Weighted> all = cell.getValue();
+            double calls =
+                    all.stream()
+                            .mapToDouble(one -> one.weight * (double) one.durations.total())
+                            .sum();
+            if (calls > LEAST_CALLS) {
+                Count count =
+                        Count.of(calls, all.stream().allMatch(one -> Math.abs(one.weight) == 1));
+                groups.addAll(of(cell.getRowKey(), cell.getColumnKey(), count, all));
+            }
+        }
+        return groups;
+    }
+
+    /** The calls in all traces of a time as rollups have counted them, each part by itself. */
+    static List<CallGroup> ofRollups(MapSource source, Selection time) throws InterruptedException {
+        String count =
+                " | count_over_time() by ("
+                        + String.join(", ", CALLER, SERVICE, TARGET, OUTCOME)
+                        + ")";
+        List<CallGroup> groups = new ArrayList<>();
+        for (Series series :
+                source.measure(SpanQueries.where(time.everything(), Calls.CONDITION, count))) {
+            List<KeyValue> fields = series.labels();
+            SpanType.Call call =
+                    new SpanType.Call(
+                            KeyValues.text(fields, CALLER),
+                            KeyValues.text(fields, TARGET),
+                            SpanOutcome.valueOf(
+                                    KeyValues.text(fields, OUTCOME).toUpperCase(Locale.ROOT)));
+            Count calls = Count.of(series.values()[0], true).marked();
+            groups.addAll(of(KeyValues.text(fields, SERVICE), call, calls, List.of()));
+        }
+        return groups;
+    }
+
+    private static List<CallGroup> of(
+            String service, SpanType.Call call, Count calls, List<Weighted> durations) {
+        String above = call.parentService();
+        CallTarget target = CallTarget.parse(call.target());
+        if (target.kind() == CallTarget.Kind.SERVICE) {
+            return List.of(new CallGroup(above, service, target, call.outcome(), calls, durations));
+        }
+        CallGroup own = new CallGroup(service, "", target, call.outcome(), calls, durations);
+        // The only span of a proxy both answers a call and makes one.
+        if (above.isEmpty() || above.equals(service)) {
+            return List.of(own);
+        }
+        CallTarget proxy = new CallTarget(CallTarget.Kind.SERVICE, "", "");
+        return List.of(own, new CallGroup(above, service, proxy, call.outcome(), calls, durations));
+    }
+
+    /** The 95th percentile in nanoseconds; 0 without durations. */
+    static long p95(List<CallGroup> groups) {
+        NavigableMap<Integer, Double> buckets = new TreeMap<>();
+        for (CallGroup group : groups) {
+            for (Weighted some : group.durations) {
+                some.durations.forEach(
+                        (bucket, count) ->
+                                buckets.merge(bucket, some.weight * (double) count, Double::sum));
+            }
+        }
+        double below = 0.95 * buckets.values().stream().mapToDouble(Double::doubleValue).sum();
+        for (Map.Entry<Integer, Double> bucket : buckets.entrySet()) {
+            below -= bucket.getValue();
+            if (below <= LEAST_CALLS) {
+                return Durations.nanosOf(bucket.getKey());
+            }
+        }
+        return 0;
+    }
+
+    /** The caller, and the address and the RPC service that it names, with the outcome. */
+    List<Object> callerEnd() {
+        return List.of(caller, target.name(), target.rpcService(), outcome);
+    }
+
+    boolean lacksDatabase() {
+        return target.kind() == CallTarget.Kind.DATABASE && target.name().isEmpty();
+    }
+
+    boolean isAnswered() {
+        return target.kind() == CallTarget.Kind.SERVICE;
+    }
+
+    /** The TraceQL condition for these calls, with any outcome. */
+    String condition() {
+        return isAnswered()
+                ? MapFields.equal(CALLER, caller) + " && " + MapFields.equal(SERVICE, callee)
+                : MapFields.equal(SERVICE, caller)
+                        + " && "
+                        + MapFields.equal(TARGET, target.text());
+    }
+}

@@ -1,0 +1,147 @@
+package io.tempo.querier.diagnosis.map;
+
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.CallCounts;
+import io.tempo.querier.diagnosis.count.Count;
+import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
+import io.tempo.querier.diagnosis.map.ServiceMap.Node;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.population.Population;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Makes the map of some traces. For one thread and one map. */
+public final class MapBuilder {
+    /** A crawler calls more hosts than anyone can look at. Failing edges are never cut. */
+    private static final int MAX_EDGES = 10_000;
+
+    private final MapSource source;
+    private final Selection traces;
+    private final Map<String, Node> nodes = new TreeMap<>();
+    private final List<Edge> edges = new ArrayList<>();
+
+    /** The ids of the nodes whose figures are estimates. */
+    private final Set<String> estimated = new HashSet<>();
+
+    /** An empty map. */
+    public MapBuilder(DiagnosisSession session, Selection traces) {
+        this.source = new MapSource(session, traces);
+        this.traces = traces;
+    }
+
+    /** Adds the services with their requests, and all their calls. */
+    public void addCalls(Instant now) throws InterruptedException {
+        Population population = source.population();
+        CallCounts counts = population.calls();
+        Map<String, Count> requests = new HashMap<>();
+        Map<String, Count> failed = new HashMap<>();
+        counts.groups()
+                .forEach(
+                        (group, spans) -> {
+                            if (group.isRequest()) {
+                                Count count =
+                                        Count.of(
+                                                group.weight() * (double) spans.total(),
+                                                group.weight() == 1);
+                                requests.merge(group.service(), count, Count::plus);
+                                failed.merge(
+                                        group.service(),
+                                        group.call().outcome() == SpanOutcome.FAILED
+                                                ? count
+                                                : Count.NONE,
+                                        Count::plus);
+                            }
+                        });
+        for (String service : requests.keySet()) {
+            add(
+                    Node.serviceId(service),
+                    requests.get(service).rounded(),
+                    failed.get(service).rounded());
+            if (!population.isCertain() || requests.get(service).isEstimate()) {
+                estimated.add(Node.serviceId(service));
+            }
+        }
+        List<CallGroup> calls = CallGroup.of(counts);
+        if (!population.isExact() && traces.isEverything()) {
+            addRare(calls);
+        }
+        edges.addAll(new CallEdges(source, traces).find(calls, now.getEpochSecond()));
+    }
+
+    /** Adds the calls that the sample of a long range lacks, as the rollups have counted them. */
+    private void addRare(List<CallGroup> sampled) throws InterruptedException {
+        Function<CallGroup, List<Object>> ends =
+                one -> List.of(one.caller(), one.callee(), one.outcome());
+        Set<List<Object>> known = new HashSet<>();
+        sampled.forEach(group -> Collections.addAll(known, group.callerEnd(), ends.apply(group)));
+        // A block may have a call without its answer, so that only the caller's end is known.
+        CallGroup.ofRollups(source, traces).stream()
+                .filter(
+                        group ->
+                                !known.contains(
+                                        group.isAnswered() ? ends.apply(group) : group.callerEnd()))
+                .forEach(sampled::add);
+    }
+
+    /** Adds the span links between services that have no edge yet. */
+    public void addLinks() throws InterruptedException {
+        for (Edge link : LinkEdges.find(source, traces)) {
+            Stream<Edge> fromSender =
+                    edges.stream().filter(edge -> edge.from().equals(link.from()));
+            if (fromSender.noneMatch(edge -> edge.to().equals(link.to()))) {
+                edges.add(link);
+            }
+        }
+    }
+
+    /** The map of what was added. */
+    public ServiceMap build() throws InterruptedException {
+        edges.sort(
+                Comparator.comparing(Edge::stopped)
+                        .thenComparingLong(Edge::failed)
+                        .thenComparingLong(Edge::calls)
+                        .reversed()
+                        .thenComparing(Edge::from)
+                        .thenComparing(Edge::to));
+        long failing = edges.stream().filter(edge -> edge.failed() > 0).count();
+        List<Edge> kept = edges.stream().limit(Math.max(MAX_EDGES, failing)).toList();
+        if (kept.size() < edges.size()) {
+            source.warn(
+                    "Rare connections without failures that are left out: "
+                            + (edges.size() - kept.size()));
+        }
+        Map<String, Node> called = new TreeMap<>();
+        for (Edge edge : kept) {
+            add(edge.from(), 0, 0);
+            if (edge.estimated()) {
+                estimated.add(edge.to());
+            }
+            called.merge(edge.to(), Node.of(edge.to(), edge.calls(), edge.failed()), Node::plus);
+        }
+        called.forEach((id, node) -> nodes.merge(id, node, Node::max));
+
+        ServiceNodes services = new ServiceNodes(nodes.keySet());
+        return new ServiceMap(
+                nodes.values().stream()
+                        .map(node -> services.shortened(node).marked(estimated.contains(node.id())))
+                        .toList(),
+                kept.stream().map(services::shortened).toList(),
+                source.warnings());
+    }
+
+    private void add(String id, long requests, long failed) {
+        nodes.merge(id, Node.of(id, requests, failed), Node::plus);
+    }
+}

@@ -1,0 +1,90 @@
+package io.tempo.querier.diagnosis.map;
+
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.Stratum;
+import io.tempo.querier.diagnosis.population.Population;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The last part of a time range, in which many requests of a service fail.
+ *
+ * @param service the full name
+ * @param startSeconds the start of its first whole step
+ * @param failed the requests that have failed since then
+ * @param growth the requests since then, for each one before
+ */
+record Outage(String service, long startSeconds, double failed, double growth) {
+
+    private static final double FAILING_SHARE = 0.1;
+
+    /** Fewer failures, or fewer missing calls, may be chance. */
+    private static final int EVIDENCE = 10;
+
+    /** Each costs a query. */
+    private static final int MAX_OUTAGES = 3;
+
+    /**
+     * The worst of those that began in the time range, as far as its steps begin before a second.
+     */
+    static List<Outage> ongoingIn(Population population, long settledSecond)
+            throws InterruptedException {
+        CountPlan plan = population.plan();
+        if (!population.isExact() || settledSecond < plan.startSecond()) {
+            return List.of();
+        }
+        int steps = (int) plan.stepOf(Math.min(settledSecond, plan.endSecond())) + 1;
+        Map<String, double[]> requests = new HashMap<>();
+        Map<String, double[]> failures = new HashMap<>();
+        for (var entry : population.operations().of(Stratum.Kind.ENTRY).entrySet()) {
+            double[] counts = Arrays.copyOf(entry.getValue().bySteps((int) plan.steps()), steps);
+            requests.merge(entry.getKey().service(), counts, Outage::sum);
+            if (entry.getKey().outcome() == Outcome.FAILED) {
+                failures.merge(entry.getKey().service(), counts, Outage::sum);
+            }
+        }
+        return failures.keySet().stream()
+                .flatMap(service -> of(service, requests.get(service), failures.get(service), plan))
+                .sorted(Comparator.comparingDouble(Outage::failed).reversed())
+                .limit(MAX_OUTAGES)
+                .toList();
+    }
+
+    private static Stream<Outage> of(
+            String service, double[] requests, double[] failures, CountPlan plan) {
+        int first = requests.length;
+        for (int step = first - 1;
+                step >= 0 && failures[step] >= FAILING_SHARE * requests[step];
+                step--) {
+            first = failures[step] > 0 ? step : first;
+        }
+        // Calls may have been made early in the first step.
+        int from = Math.min(first + 1, requests.length);
+        double failed = Arrays.stream(failures).skip(from).sum();
+        double before = Arrays.stream(requests).limit(first).sum();
+        long start = plan.startSecond() + from * plan.stepSeconds();
+        double growth = Arrays.stream(requests).skip(from).sum() / before;
+        return failed < EVIDENCE || before == 0
+                ? Stream.empty()
+                : Stream.of(new Outage(service, start, failed, growth));
+    }
+
+    /**
+     * Whether it is no chance that it has none of some calls, of which there were so many before.
+     */
+    boolean misses(long callsBefore) {
+        return callsBefore * growth >= EVIDENCE;
+    }
+
+    private static double[] sum(double[] some, double[] more) {
+        double[] sums = new double[some.length];
+        Arrays.setAll(sums, step -> some[step] + more[step]);
+        return sums;
+    }
+}

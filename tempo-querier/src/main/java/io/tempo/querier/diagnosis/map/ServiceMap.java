@@ -1,0 +1,82 @@
+package io.tempo.querier.diagnosis.map;
+
+import io.tempo.core.calls.CallTarget;
+
+import java.util.List;
+
+/**
+ * The answer of {@code /api/map}.
+ *
+ * @param edges those that stopped or have the most failed calls first, then the busiest
+ */
+public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnings) {
+
+    /**
+     * A service, a database or an external server.
+     *
+     * @param id its kind and its name, with a colon between them
+     * @param requests the calls to it, or its server, consumer and root spans if these are more
+     * @param failed those of them that failed
+     * @param estimated whether these figures are estimates
+     * @param condition of a service, TraceQL without braces for its spans; else ""
+     */
+    public record Node(
+            String id,
+            String kind,
+            String name,
+            long requests,
+            long failed,
+            boolean estimated,
+            String condition) {
+        static String id(CallTarget.Kind kind, String name) {
+            return kind.word() + ':' + name;
+        }
+
+        static String serviceId(String name) {
+            return id(CallTarget.Kind.SERVICE, name);
+        }
+
+        static Node of(String id, long requests, long failed) {
+            String[] parts = id.split(":", 2);
+            return new Node(id, parts[0], parts[1], requests, failed, false, "");
+        }
+
+        Node with(String spans) {
+            return new Node(id, kind, name, requests, failed, estimated, spans);
+        }
+
+        Node marked(boolean isEstimate) {
+            return new Node(id, kind, name, requests, failed, isEstimate, condition);
+        }
+
+        Node max(Node other) {
+            return of(id, Math.max(requests, other.requests), Math.max(failed, other.failed));
+        }
+
+        Node plus(Node other) {
+            return of(id, requests + other.requests, failed + other.failed);
+        }
+    }
+
+    /**
+     * The calls from one node to another, by their ids.
+     *
+     * @param unanswered failed calls to a service that has no span for them
+     * @param stopped whether its calls ceased when the caller began to fail
+     * @param linked whether only span links show it; then it has no figures
+     * @param estimated whether its figures are estimates
+     * @param condition TraceQL, without braces, that selects one span for each call
+     */
+    public record Edge(
+            String from,
+            String to,
+            long calls,
+            long failed,
+            long refused,
+            long unanswered,
+            boolean stopped,
+            double p95Ms,
+            boolean linked,
+            boolean estimated,
+            String condition) {}
+}

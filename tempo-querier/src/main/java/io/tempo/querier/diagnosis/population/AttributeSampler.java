@@ -1,0 +1,250 @@
+package io.tempo.querier.diagnosis.population;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.index.tracerows.ErrorRow;
+import io.tempo.core.index.tracerows.HashIndex;
+import io.tempo.core.index.tracerows.PackedColumns;
+import io.tempo.core.model.TraceId;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.count.JoinedTrace;
+import io.tempo.querier.diagnosis.count.ListMatchingTraces;
+import io.tempo.querier.diagnosis.count.SelectedTraces;
+import io.tempo.querier.frontend.PageQueries.Located;
+import io.tempo.querier.job.SourceFragments;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/**
+ * Picks some traces of a population whose attributes will be read. Each row group that is asked
+ * costs a page of every column, so it asks a few that are spread over the time, and more only if
+ * these have too few such traces. For one thread.
+ */
+public final class AttributeSampler {
+    private static final int FIRST_ROW_GROUPS = 4;
+
+    /** In a large range, the traces lie on at most so many pages of each column. */
+    private static final int MAX_PAGES = 60;
+
+    private static final int TRACES_PER_PAGE = 128;
+
+    private final Population population;
+    private final DiagnosisSession session;
+    private final JoinedSplitTraces joined;
+    private final SelectedTraces choice;
+    private HashIndex excluded = new HashIndex(0);
+
+    /** A trace that was picked; {@code page} is equal for traces that lie side by side. */
+    record Pick(long key, Located trace, double samplingHash, double adjustedCount, Object page) {}
+
+    /**
+     * A uniform sample.
+     *
+     * @param weight how many stored traces each stands for
+     */
+    public record Picked(DiagnosisSession session, List<Pick> picks, double weight) {
+        public List<Located> traces() {
+            return picks.stream().map(Pick::trace).toList();
+        }
+
+        /** The same without the traces that another population has. */
+        public Picked without(Population other) throws InterruptedException {
+            Set<Long> shared =
+                    new AttributeSampler(other).among(picks.stream().mapToLong(Pick::key));
+            return new Picked(
+                    session,
+                    picks.stream().filter(one -> !shared.contains(one.key)).toList(),
+                    weight);
+        }
+
+        /** Those that a search finds, with up to so many spans of each span set. */
+        public List<WeightedTrace> search(Selection search, int spans) throws InterruptedException {
+            Map<TraceId, Pick> byId = new HashMap<>();
+            picks.forEach(one -> byId.put(one.trace.id(), one));
+            return session.search(search, spans, traces()).stream()
+                    .map(
+                            match -> {
+                                Pick pick = byId.get(match.traceId());
+                                return new WeightedTrace(
+                                        match,
+                                        weight * pick.adjustedCount,
+                                        pick.key,
+                                        pick.trace.sources());
+                            })
+                    .toList();
+        }
+    }
+
+    public AttributeSampler(Population population) throws InterruptedException {
+        this.population = population;
+        this.session = population.session();
+        this.joined = population.range().joined();
+        this.choice = population.choice();
+    }
+
+    /** Leaves out the traces that have one of some errors. */
+    public AttributeSampler without(Collection<ErrorKey> errors) {
+        excluded = HashIndex.of(errors.stream().mapToLong(ListMatchingTraces::hashOf));
+        return this;
+    }
+
+    /** Up to so many traces that have a span of one of some operations. */
+    public Picked withAny(Collection<Operation> operations, int limit) throws InterruptedException {
+        return pick(
+                ListMatchingTraces.Test.OPERATION,
+                operations.stream().mapToLong(Operation::hash),
+                limit);
+    }
+
+    /** Up to so many traces of which a part passes a test for one of some hashes. */
+    public Picked pick(ListMatchingTraces.Test test, LongStream hashes, int limit)
+            throws InterruptedException {
+        ListMatchingTraces question =
+                new ListMatchingTraces(choice, test, HashIndex.of(hashes), excluded, limit);
+        List<SourceFragments> scopes =
+                CountedRange.spread(population.range().rowGroups(choice.extent(), false));
+        Map<Long, Pick> found = new HashMap<>();
+        // A row group that has listed all it may has other traces beyond its last lot.
+        double[] share = {1};
+        int asked = 0;
+        while (asked < scopes.size() && found.size() < limit) {
+            int first = population.isSmall() ? scopes.size() : FIRST_ROW_GROUPS;
+            int end = Math.min(scopes.size(), Math.max(first, 4 * asked));
+            session.queries()
+                    .ask(
+                            question,
+                            scopes.subList(asked, end),
+                            (source, answer) -> {
+                                double last = add(question, source, answer.list(), found);
+                                share[0] =
+                                        answer.list().rows() < limit
+                                                ? share[0]
+                                                : Math.min(share[0], last);
+                            });
+            asked = end;
+        }
+        if (test == ListMatchingTraces.Test.ERROR && found.size() < limit) {
+            addJoinedErrors(question, found);
+        }
+        List<Pick> picks = new ArrayList<>();
+        Set<Object> pages = new HashSet<>();
+        for (Pick next :
+                found.values().stream()
+                        .sorted(Comparator.comparingDouble(Pick::samplingHash))
+                        .toList()) {
+            pages.add(next.page);
+            if (next.samplingHash > share[0]
+                    || picks.size() == limit
+                    || (pages.size() > MAX_PAGES && !population.isSmall())) {
+                share[0] = Math.min(share[0], next.samplingHash);
+                break;
+            }
+            picks.add(next);
+        }
+        double unread = (double) scopes.size() / Math.max(1, asked) / choice.extent().share();
+        return new Picked(session, picks, unread / share[0]);
+    }
+
+    /** Adds the traces of a list; returns its highest lot. */
+    private double add(
+            ListMatchingTraces question,
+            SourceFragments source,
+            PackedColumns list,
+            Map<Long, Pick> found) {
+        double last = 0;
+        for (int row = 0; row < list.rows(); row++) {
+            long key = list.get(ListMatchingTraces.KEY, row);
+            double samplingHash =
+                    Double.longBitsToDouble(list.get(ListMatchingTraces.SAMPLING_HASH, row));
+            last = Math.max(last, samplingHash);
+            JoinedTrace split = joined.find(key) < 0 ? null : joined.get(joined.find(key));
+            if (split == null || passes(question, split)) {
+                TraceId id =
+                        new TraceId(
+                                list.get(ListMatchingTraces.ID_HIGH, row),
+                                list.get(ListMatchingTraces.ID_LOW, row));
+                found.putIfAbsent(
+                        key,
+                        new Pick(
+                                key,
+                                new Located(
+                                        id,
+                                        split == null ? List.of(source.key()) : split.sources()),
+                                samplingHash,
+                                Double.longBitsToDouble(
+                                        list.get(ListMatchingTraces.ADJUSTED_COUNT, row)),
+                                List.of(
+                                        source.key(),
+                                        list.getInt(ListMatchingTraces.ROW, row)
+                                                / TRACES_PER_PAGE)));
+            }
+        }
+        return last;
+    }
+
+    /** A part does not know which of its errors were only passed on. */
+    private boolean passes(ListMatchingTraces question, JoinedTrace trace) {
+        return !ListMatchingTraces.hasAny(trace.errors(), excluded)
+                && (question.test() != ListMatchingTraces.Test.ERROR
+                        || ListMatchingTraces.hasAny(trace.errors(), question.wanted()));
+    }
+
+    /** An error may have its key only once its trace is joined, as a time-out has. */
+    private void addJoinedErrors(ListMatchingTraces question, Map<Long, Pick> found) {
+        for (int number = 0; number < joined.size() && found.size() < question.limit(); number++) {
+            long key = joined.key(number);
+            if (joined.hasErrors(number) && choice.selects(key) && !found.containsKey(key)) {
+                JoinedTrace trace = joined.get(number);
+                if (passes(question, trace) && trace.isIn(choice.extent())) {
+                    ErrorRow error = trace.errors().getFirst();
+                    Located located = new Located(error.trace(), trace.sources());
+                    found.put(
+                            key,
+                            new Pick(
+                                    key,
+                                    located,
+                                    joined.samplingHashOf(trace),
+                                    error.adjustedCount(),
+                                    key));
+                }
+            }
+        }
+    }
+
+    /** Those of some keys whose traces the population has. */
+    public Set<Long> among(LongStream keys) throws InterruptedException {
+        HashIndex wanted = HashIndex.of(keys);
+        Set<Long> found = new HashSet<>();
+        population
+                .range()
+                .ask(
+                        new ListMatchingTraces(
+                                choice,
+                                ListMatchingTraces.Test.KEY,
+                                wanted,
+                                excluded,
+                                Math.max(1, wanted.size())),
+                        false,
+                        (_, answer) ->
+                                IntStream.range(0, answer.list().rows())
+                                        .forEach(
+                                                row ->
+                                                        found.add(
+                                                                answer.list()
+                                                                        .get(
+                                                                                ListMatchingTraces
+                                                                                        .KEY,
+                                                                                row))));
+        return found;
+    }
+}

@@ -1,0 +1,168 @@
+package io.tempo.querier.diagnosis.population;
+
+import com.google.common.collect.Lists;
+
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.index.file.Weighed;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.CountedRowGroup;
+import io.tempo.querier.diagnosis.count.FragmentJoin;
+import io.tempo.querier.diagnosis.count.JoinedTrace;
+import io.tempo.querier.diagnosis.count.OrphanSpans;
+import io.tempo.querier.diagnosis.count.ReadFragments;
+import io.tempo.querier.diagnosis.count.RowsResult;
+import io.tempo.querier.diagnosis.count.SampleCallTrees;
+import io.tempo.querier.frontend.PageQueries.Located;
+import io.tempo.querier.job.SourceFragments;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The traces of a {@link CountedRange} that may be split, each put together and judged. Immutable.
+ */
+final class JoinedSplitTraces implements Weighed {
+    private static final int ERROR_BYTES = 250;
+
+    /** In a large range, only this part of the usual number of traces is read. */
+    private static final int LARGE_RANGE_PART = 100;
+
+    private final CountedRange.Listed listed;
+    private final FragmentJoin join;
+
+    /** By trace; null for one without errors. */
+    private final JoinedTrace.Judgement[] judgements;
+
+    private long errorCount;
+
+    private JoinedSplitTraces(CountedRange.Listed listed, FragmentJoin join) {
+        this.listed = listed;
+        this.join = join;
+        this.judgements = new JoinedTrace.Judgement[join.size()];
+    }
+
+    /** Fetches and joins the parts. A few traces whose rows leave their outcome open are read. */
+    static JoinedSplitTraces read(DiagnosisSession session, CountedRange range)
+            throws InterruptedException {
+        CountedRange.Listed listed = range.listed();
+        OrphanSpans orphans = listed.orphans();
+        List<FragmentJoin.SourceRows> fragments = new ArrayList<>();
+        if (!orphans.traces().isEmpty()) {
+            long[] bytes = {0};
+            range.ask(
+                    new ReadFragments(
+                            listed.extent(),
+                            orphans.traces(),
+                            orphans.withErrors(),
+                            orphans.parents()),
+                    true,
+                    (source, answer) -> {
+                        fragments.add(sourceOf(source, answer));
+                        session.holdJoin(bytes[0] += answer.fragments().memoryBytes());
+                    });
+        }
+        JoinedSplitTraces traces = new JoinedSplitTraces(listed, new FragmentJoin(fragments));
+        List<Integer> unsure = traces.judge();
+        int most = session.limits().unsureTraces() / (range.isSmall() ? 1 : LARGE_RANGE_PART);
+        if (unsure.size() <= most && !listed.extent().onlyErrors()) {
+            traces.judgeBySpans(unsure, session);
+        }
+        return traces;
+    }
+
+    static FragmentJoin.SourceRows sourceOf(SourceFragments source, RowsResult answer) {
+        return new FragmentJoin.SourceRows(
+                source.key(), CountedRowGroup.saltOf(source.tenant()), answer.fragments());
+    }
+
+    /** Returns the traces of the range whose judgement is a guess. */
+    private List<Integer> judge() {
+        List<Integer> unsure = new ArrayList<>();
+        BitSet failing = join.withErrors();
+        for (int trace = failing.nextSetBit(0); trace >= 0; trace = failing.nextSetBit(trace + 1)) {
+            judgements[trace] =
+                    JoinedTrace.Judgement.of(join.fragments(trace), listed.extent().onlyErrors());
+            errorCount += judgements[trace].errors().size();
+            if (!judgements[trace].isSure() && get(trace).isIn(listed.extent())) {
+                unsure.add(trace);
+            }
+        }
+        return unsure;
+    }
+
+    private void judgeBySpans(List<Integer> traces, DiagnosisSession session)
+            throws InterruptedException {
+        Map<TraceId, Integer> numbers = new HashMap<>();
+        Set<TraceId> ofSeveralTenants = new HashSet<>();
+        for (int trace : traces) {
+            TraceId id = judgements[trace].errors().getFirst().trace();
+            if (numbers.put(id, trace) != null) {
+                ofSeveralTenants.add(id);
+            }
+        }
+        numbers.keySet().removeAll(ofSeveralTenants);
+        List<Located> located = new ArrayList<>();
+        numbers.forEach((id, trace) -> located.add(new Located(id, get(trace).sources())));
+        Selection search = Selection.around(listed.extent()).with(DetailsHint.ERRORS);
+        for (List<Located> some : Lists.partition(located, 200)) {
+            for (TraceMatch match : session.search(search, 1, some)) {
+                int trace = numbers.get(match.traceId());
+                judgements[trace] = judgements[trace].by(match.traceId(), match.details());
+            }
+        }
+    }
+
+    CountedRange.Listed listed() {
+        return listed;
+    }
+
+    /** The number of traces. */
+    int size() {
+        return join.size();
+    }
+
+    long key(int trace) {
+        return join.key(trace);
+    }
+
+    /** The number of the trace with a key; -1 if it is whole. */
+    int find(long key) {
+        return join.find(key);
+    }
+
+    boolean hasErrors(int trace) {
+        return judgements[trace] != null;
+    }
+
+    /** Whether a trace has more than one part. */
+    boolean isSplit(int trace) {
+        return join.isSplit(trace);
+    }
+
+    JoinedTrace get(int trace) {
+        return new JoinedTrace(
+                join.fragments(trace),
+                judgements[trace] != null ? judgements[trace] : JoinedTrace.Judgement.NO_ERRORS);
+    }
+
+    /** The random number from 0 to 1 by which a trace is drawn. */
+    double samplingHashOf(JoinedTrace trace) {
+        return SampleCallTrees.samplingHashOf(
+                trace.rows().hash(trace.row()), listed.orphans().haveRandomIds(), listed.extent());
+    }
+
+    @Override
+    public long memoryBytes() {
+        return listed.orphans().memoryBytes()
+                + join.memoryBytes()
+                + (long) Integer.BYTES * judgements.length
+                + ERROR_BYTES * errorCount;
+    }
+}

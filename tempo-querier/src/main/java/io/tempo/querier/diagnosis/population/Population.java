@@ -1,0 +1,414 @@
+package io.tempo.querier.diagnosis.population;
+
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Stratum.Kind;
+import io.tempo.core.index.tracerows.HashIndex;
+import io.tempo.core.index.tracerows.SeriesList;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.traceql.SpanKind;
+import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.count.CallCounts;
+import io.tempo.querier.diagnosis.count.CountRoutes;
+import io.tempo.querier.diagnosis.count.CountSpans;
+import io.tempo.querier.diagnosis.count.CountTraces;
+import io.tempo.querier.diagnosis.count.ErrorCounts;
+import io.tempo.querier.diagnosis.count.FragmentJoin;
+import io.tempo.querier.diagnosis.count.JoinedTrace;
+import io.tempo.querier.diagnosis.count.KeyBloomFilter;
+import io.tempo.querier.diagnosis.count.ListMatchingTraces;
+import io.tempo.querier.diagnosis.count.SelectedTraces;
+import io.tempo.querier.diagnosis.count.StratumSizes;
+import io.tempo.querier.diagnosis.count.TraceCounter;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
+
+/**
+ * The traces of a selection, counted from their rows. Jobs count the whole traces, and the split
+ * ones are counted here once they are joined. The counts are exact unless {@link #isExact} says
+ * otherwise. Each kind is counted when it is first needed. For one thread.
+ */
+public final class Population {
+    /** The warning for traces with sampling thresholds. */
+    public static final String THRESHOLDS =
+            "These traces were sampled before they were stored. Counts and shares are estimates for"
+                    + " all requests, weighted by the threshold in the trace state.";
+
+    /** A sketch has about so many traces. */
+    private static final long SKETCH_TRACES = 100_000;
+
+    private final DiagnosisSession session;
+    private final Selection selection;
+    private final CountedRange range;
+
+    /** Has the kinds that are counted of traces. */
+    private final CountPlan plan;
+
+    /** Null until the filter has been tested. */
+    private SelectedTraces choice;
+
+    private TraceCounts counts;
+    private Population errorsOfAll;
+    private CountTable operations;
+
+    /** What a {@link TraceCounter} has counted, and what is uncertain about it. */
+    private static final class TraceCounts {
+        final CountTable countTable;
+        final ErrorCounts errors = new ErrorCounts();
+        final StratumSizes strata = new StratumSizes();
+
+        /** The operations with errors in the traces whose judgement is a guess. */
+        final Set<Operation> unsure = new HashSet<>();
+
+        /** Whether the top span of a request may have a parent that was not looked for. */
+        boolean mayLackRoots;
+
+        TraceCounts(CountPlan plan) {
+            countTable = new CountTable(plan);
+        }
+
+        long memoryBytes() {
+            return countTable.memoryBytes() + errors.memoryBytes() + strata.memoryBytes();
+        }
+    }
+
+    private Population(
+            DiagnosisSession session,
+            Selection selection,
+            CountedRange range,
+            CountPlan plan,
+            SelectedTraces choice) {
+        this.session = session;
+        this.selection = selection;
+        this.range = range;
+        this.plan = plan;
+        this.choice = choice;
+    }
+
+    /**
+     * The traces of a selection, counted in steps of a length.
+     *
+     * @param kinds those of traces, requests and errors that will be asked for
+     */
+    public static Population of(
+            DiagnosisSession session, Selection selection, long stepSeconds, Kind... kinds)
+            throws InterruptedException {
+        CountPlan plan = selection.plan(stepSeconds, kinds);
+        return new Population(session, selection, CountedRange.of(session, selection), plan, null);
+    }
+
+    /** Some traces of a time, which tell what is usual at little cost. Their counts mean little. */
+    public static Population sketchOf(DiagnosisSession session, Selection time)
+            throws InterruptedException {
+        CountedRange range = CountedRange.sketchOf(session, time, SKETCH_TRACES);
+        return new Population(session, time.everything(), range, time.plan(time.seconds()), null);
+    }
+
+    /**
+     * The same selection in a part of its time, with one step. It shares the join and the filter.
+     */
+    public Population during(long start, long end, Kind... kinds) throws InterruptedException {
+        Selection part = selection.during(start, end);
+        if (start < selection.startSeconds() || end > selection.endSeconds()) {
+            return of(session, part, part.seconds(), kinds);
+        }
+        return new Population(
+                session,
+                part,
+                range,
+                part.plan(part.seconds(), kinds),
+                choice().during(start, end));
+    }
+
+    /** All traces of the same time. */
+    public Population everything() {
+        return selection.isEverything()
+                ? this
+                : new Population(session, selection.everything(), range, plan, null);
+    }
+
+    public DiagnosisSession session() {
+        return session;
+    }
+
+    public Selection selection() {
+        return selection;
+    }
+
+    /** The time range and its steps. */
+    public CountPlan plan() {
+        return plan;
+    }
+
+    public CountedRange range() {
+        return range;
+    }
+
+    /** The traces that it has. */
+    public SelectedTraces choice() throws InterruptedException {
+        if (choice == null && selection.isEverything()) {
+            choice = undecided();
+        } else if (choice == null) {
+            counts();
+        }
+        return choice;
+    }
+
+    private SelectedTraces undecided() throws InterruptedException {
+        CountedRange.Listed listed = range.listed();
+        return new SelectedTraces(
+                listed.extent().during(selection.startSeconds(), selection.endSeconds()),
+                selection.isEverything() ? "" : selection.query(),
+                listed.orphans().traces(),
+                new HashIndex(0),
+                1);
+    }
+
+    private TraceCounts counts() throws InterruptedException {
+        if (counts != null) {
+            return counts;
+        }
+        JoinedSplitTraces joined = range.joined();
+        TraceCounts all = new TraceCounts(plan);
+        SelectedTraces whole = undecided();
+        SplitTraceFilter filter =
+                choice == null && !selection.isEverything()
+                        ? new SplitTraceFilter(selection, joined)
+                        : null;
+        range.ask(
+                filter == null
+                        ? new CountTraces(whole, plan, List.of(), false)
+                        : filter.question(whole, plan),
+                filter != null,
+                (_, answer) -> {
+                    all.countTable.add(answer.countTable());
+                    all.errors.add(answer.errors());
+                    all.strata.add(answer.strata());
+                    if (filter != null) {
+                        filter.add(answer.list());
+                    }
+                    session.hold(all.memoryBytes());
+                });
+        choice = filter == null ? choice() : filter.decide(whole, session);
+        addSplit(joined, all);
+        session.keep(all.memoryBytes());
+        counts = all;
+        return all;
+    }
+
+    private void addSplit(JoinedSplitTraces joined, TraceCounts all) {
+        TraceCounter counter = new TraceCounter(all.countTable, all.errors, all.strata);
+        double weight = splitWeight(choice);
+        for (int number = 0; number < joined.size() && !plan.kinds().isEmpty(); number++) {
+            if (!choice.selects(joined.key(number))) {
+                continue;
+            }
+            JoinedTrace trace = joined.get(number);
+            counter.add(trace, weight);
+            if (!trace.isSure() && trace.isIn(choice.extent())) {
+                trace.errorsOfFragments()
+                        .map(
+                                error ->
+                                        new Operation(
+                                                error.span().service(), error.span().operation()))
+                        .forEach(all.unsure::add);
+            }
+            // A message may have waited in its queue for longer than the parts were looked for.
+            all.mayLackRoots |=
+                    !range.hasFullReach()
+                            && trace.top().kind() == SpanKind.CONSUMER
+                            && !trace.top().isRoot()
+                            && plan.covers(trace.rows().second(trace.row()));
+        }
+    }
+
+    /** How many stored traces each selected split trace stands for. */
+    public static double splitWeight(SelectedTraces choice) {
+        return choice.splitWeight() / choice.extent().share();
+    }
+
+    /** Whether all its traces were read, and the filter was tested on each. */
+    public boolean isExact() throws InterruptedException {
+        return splitWeight(choice()) == 1;
+    }
+
+    /** Whether its counts are exact, and no span is known to count twice. */
+    public boolean isCertain() throws InterruptedException {
+        return isExact() && repeats() == 0;
+    }
+
+    private int repeats() throws InterruptedException {
+        return range.listed().orphans().repeats();
+    }
+
+    /** Its traces and requests. */
+    public CountTable countTable() throws InterruptedException {
+        return counts().countTable;
+    }
+
+    /** Its traces by the strata of a sample. */
+    public StratumSizes strata() throws InterruptedException {
+        return counts().strata;
+    }
+
+    /** Whether a request without a root may be the rest of one that began before the range. */
+    public boolean mayLackRoots() throws InterruptedException {
+        return counts().mayLackRoots;
+    }
+
+    /** Its errors. Without a filter, all are counted even where only a sample of the traces is. */
+    public ErrorCounts errors() throws InterruptedException {
+        return ofErrors().counts().errors;
+    }
+
+    private Population ofErrors() throws InterruptedException {
+        counts();
+        if (isExact() || !selection.isEverything() || choice.extent().onlyErrors()) {
+            return this;
+        }
+        if (errorsOfAll == null) {
+            errorsOfAll =
+                    new Population(session, selection, range.ofErrors(), plan.of(Kind.ERROR), null);
+            errorsOfAll.counts().errors.correctBy(counts.errors);
+        }
+        return errorsOfAll;
+    }
+
+    /** Whether errors may be missing from {@link #errors}, or be counted under other keys. */
+    public boolean mayLackErrors() throws InterruptedException {
+        return !ofErrors().isCertain() || errors().isCut();
+    }
+
+    /** Whether the errors of an operation were guessed in some split traces. */
+    public boolean isUnsureOf(Operation operation) throws InterruptedException {
+        return ofErrors().counts().unsure.contains(operation);
+    }
+
+    /** Its spans by operation. Without a filter, these are the sums that blocks have stored. */
+    public CountTable operations() throws InterruptedException {
+        if (operations == null && selection.isEverything()) {
+            operations = session.sums(plan.of(Kind.ENTRY, Kind.INNER));
+        } else if (operations == null) {
+            countSpans(true, false);
+        }
+        return operations;
+    }
+
+    /** The series of its routes, in steps of a length. */
+    public SeriesList routes(int stepSeconds) throws InterruptedException {
+        SeriesList routes = session.newSeriesList(stepSeconds);
+        range.ask(
+                new CountRoutes(choice(), stepSeconds),
+                false,
+                (_, answer) -> {
+                    routes.add(answer.routes());
+                    session.holdJoin(routes.memoryBytes());
+                });
+        session.keepJoin(routes.memoryBytes());
+        return routes;
+    }
+
+    /** The calls of its services, and their requests. */
+    public CallCounts calls() throws InterruptedException {
+        return countSpans(operations == null && !selection.isEverything(), true);
+    }
+
+    private CallCounts countSpans(boolean withOperations, boolean withCalls)
+            throws InterruptedException {
+        CountPlan kinds = withOperations ? plan.of(Kind.ENTRY, Kind.INNER) : plan.of();
+        SelectedTraces chosen = choice();
+        KeyBloomFilter parents =
+                withCalls ? range.listed().orphans().parents() : KeyBloomFilter.NONE;
+        CountTable spans = new CountTable(kinds);
+        CallCounts calls = new CallCounts();
+        List<FragmentJoin.SourceRows> boundarySpans = new ArrayList<>();
+        long[] boundarySpanBytes = {0};
+        range.ask(
+                new CountSpans(chosen, kinds, withCalls, parents),
+                !parents.isEmpty(),
+                (source, answer) -> {
+                    spans.add(answer.countTable());
+                    calls.add(answer.calls());
+                    boundarySpans.add(JoinedSplitTraces.sourceOf(source, answer));
+                    session.holdJoin(boundarySpanBytes[0] += 2 * answer.fragments().memoryBytes());
+                    session.hold(spans.memoryBytes() + calls.memoryBytes());
+                });
+        calls.addLinks(new FragmentJoin(boundarySpans), kinds, splitWeight(chosen));
+        session.keep(spans.memoryBytes() + calls.memoryBytes());
+        operations = withOperations ? spans : operations;
+        return calls;
+    }
+
+    /** Whether some traces have a sampling threshold, as far as they were counted. */
+    public boolean isWeighted() throws InterruptedException {
+        double read = operations != null && selection.isEverything() ? 1 : splitWeight(choice());
+        boolean ofSpans = operations != null && hasThresholds(operations, read);
+        return ofSpans
+                || (counts != null
+                        && (hasThresholds(counts.countTable, splitWeight(choice))
+                                || (isExact() && counts.errors.isWeighted())));
+    }
+
+    /** Whether a stratum has a weight above that of the traces that were read. */
+    static boolean hasThresholds(CountTable countTable, double read) {
+        return countTable.tallies().keySet().stream()
+                .anyMatch(one -> one.adjustedCount() > 1.001 * read);
+    }
+
+    /**
+     * Runs a search on some of its traces that have spans of a service, by the full name of that.
+     */
+    public List<TraceMatch> searchAmongThoseOf(String service, Selection search, int traces)
+            throws InterruptedException {
+        LongStream hash = LongStream.of(ListMatchingTraces.hashOf(service, ""));
+        return new AttributeSampler(this)
+                .pick(ListMatchingTraces.Test.SERVICE, hash, traces).search(search, 1).stream()
+                        .map(WeightedTrace::trace)
+                        .toList();
+    }
+
+    /** Whether it has so few traces that a search may join all the split ones. */
+    public boolean isSmall() {
+        return range.isSmall();
+    }
+
+    /** What could not be read so far, and why figures are estimates. */
+    public List<String> warnings() throws InterruptedException {
+        List<String> warnings = new ArrayList<>(session.unreadable());
+        if (choice().extent().share() < 1) {
+            warnings.add(
+                    "The time range has too many traces to read them all. Figures that are marked"
+                            + " are estimated from %s of them, and rare ones may be missing."
+                                    .formatted(Figures.percent(choice.extent().share()))
+                            + " Choose a shorter time to see all.");
+        }
+        if (choice.splitWeight() > 1) {
+            warnings.add(
+                    "The query relates spans, and was tested on only %s of the traces that are stored"
+                                    .formatted(Figures.percent(1 / choice.splitWeight()))
+                            + " in several parts. The figures are estimates, and rare errors may be"
+                            + " missing. Choose a shorter time to see all.");
+        }
+        if (counts != null && counts.errors.isCut()) {
+            warnings.add(
+                    "There are thousands of different errors, so rare ones may be missing."
+                            + " Choose a shorter time or one service to see more.");
+        }
+        if (repeats() > 0) {
+            warnings.add(
+                    "Some spans of this time were sent twice, or their traces have several roots (%s). They may count twice until their blocks are merged."
+                            .formatted(Figures.count(repeats(), "case")));
+        }
+        if (isWeighted()) {
+            warnings.add(THRESHOLDS);
+        }
+        return warnings;
+    }
+}

@@ -1,0 +1,112 @@
+package io.tempo.querier.diagnosis.population;
+
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.index.tracerows.HashIndex;
+import io.tempo.core.index.tracerows.PackedColumns;
+import io.tempo.core.model.TraceId;
+import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.CountTraces;
+import io.tempo.querier.diagnosis.count.SelectedTraces;
+import io.tempo.querier.frontend.PageQueries.Located;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Decides which of the traces that may be split a filter selects. Most filters select a trace if
+ * they select any of its parts. For one that relates spans, the parts only show which traces can
+ * match, and a bounded number of these is read and tested. For one thread.
+ */
+final class SplitTraceFilter {
+    private static final int MAX_FRAGMENT_FILTERS = 3;
+
+    private final Selection selection;
+    private final JoinedSplitTraces joined;
+    private final boolean relatesSpans;
+
+    /** The filter itself, and then filters that some part of each of its traces passes. */
+    private final List<String> tests = new ArrayList<>();
+
+    /** By trace, a bit for each test that a part passes. */
+    private final byte[] passed;
+
+    /** By trace, the halves of its id; only if the filter relates spans. */
+    private final long[] ids;
+
+    SplitTraceFilter(Selection selection, JoinedSplitTraces joined) {
+        this.selection = selection;
+        this.joined = joined;
+        this.relatesSpans = !selection.isDecidedByFragments();
+        this.passed = new byte[joined.size()];
+        this.ids = new long[relatesSpans ? 2 * joined.size() : 0];
+        tests.add(selection.query());
+        if (relatesSpans) {
+            selection.ofFragments().stream().limit(MAX_FRAGMENT_FILTERS).forEach(tests::add);
+        }
+    }
+
+    /** The question that counts the whole traces, and tests the parts of the others. */
+    CountTraces question(SelectedTraces undecided, CountPlan plan) {
+        return new CountTraces(undecided, plan, tests, relatesSpans);
+    }
+
+    /** Takes the list in an answer to the {@link #question}. */
+    void add(PackedColumns list) {
+        for (int row = 0; row < list.rows(); row++) {
+            int trace = joined.find(list.get(CountTraces.KEY, row));
+            if (trace >= 0) {
+                passed[trace] |= (byte) list.getInt(CountTraces.PASSED, row);
+            }
+            if (trace >= 0 && relatesSpans) {
+                ids[2 * trace] = list.get(CountTraces.ID_HIGH, row);
+                ids[2 * trace + 1] = list.get(CountTraces.ID_LOW, row);
+            }
+        }
+    }
+
+    /** The choice with its selected split traces, once all answers are there. */
+    SelectedTraces decide(SelectedTraces undecided, DiagnosisSession session)
+            throws InterruptedException {
+        HashIndex selected = new HashIndex(0);
+        List<Integer> candidates = new ArrayList<>();
+        int fragmentFilters = (1 << tests.size()) - 2;
+        for (int trace = 0; trace < passed.length; trace++) {
+            if (!relatesSpans && passed[trace] != 0) {
+                selected.add(joined.key(trace));
+            } else if (relatesSpans
+                    && (joined.isSplit(trace)
+                            ? (passed[trace] & fragmentFilters) == fragmentFilters
+                            : (passed[trace] & 1) == 1)
+                    && joined.get(trace).isIn(undecided.extent())) {
+                candidates.add(trace);
+            }
+        }
+        long split = candidates.stream().filter(joined::isSplit).count();
+        double rate = Math.min(1, (double) session.maxTested() / (double) Math.max(1, split));
+        if (rate < 1) {
+            candidates.removeIf(trace -> joined.samplingHashOf(joined.get(trace)) >= rate);
+        }
+        List<Located> tested =
+                candidates.stream()
+                        .filter(joined::isSplit)
+                        .map(trace -> new Located(idOf(trace), joined.get(trace).sources()))
+                        .toList();
+        Set<TraceId> found =
+                tested.isEmpty()
+                        ? Set.of()
+                        : session.among(
+                                Selection.around(undecided.extent()).withQuery(selection.query()),
+                                tested);
+        candidates.stream()
+                .filter(trace -> !joined.isSplit(trace) || found.contains(idOf(trace)))
+                .forEach(trace -> selected.add(joined.key(trace)));
+        session.keepJoin(selected.memoryBytes());
+        return new SelectedTraces(
+                undecided.extent(), undecided.filter(), undecided.split(), selected, 1 / rate);
+    }
+
+    private TraceId idOf(int trace) {
+        return new TraceId(ids[2 * trace], ids[2 * trace + 1]);
+    }
+}

@@ -1,0 +1,219 @@
+package io.tempo.querier.diagnosis.population;
+
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Multiset;
+
+import io.tempo.core.index.tracerows.HashIndex;
+import io.tempo.core.index.tracerows.PackedColumns;
+import io.tempo.core.index.tracerows.TraceRows;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.count.CallTreeBuilder;
+import io.tempo.querier.diagnosis.count.CountedRowGroup;
+import io.tempo.querier.diagnosis.count.CountedTrace;
+import io.tempo.querier.diagnosis.count.JoinedTrace;
+import io.tempo.querier.diagnosis.count.RowsResult;
+import io.tempo.querier.diagnosis.count.SampleCallTrees;
+import io.tempo.querier.diagnosis.count.SamplingRates;
+import io.tempo.querier.diagnosis.count.SelectedTraces;
+import io.tempo.querier.diagnosis.count.StratumSizes;
+import io.tempo.querier.job.SourceFragments;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Draws traces of a population with their call trees. Each trace is in one stratum, that of its
+ * error or of its root, so its weight is a count divided by a count. For one thread.
+ */
+public final class StratifiedSampler {
+    /** So many are drawn of all traces alike. */
+    private static final int TRACES = 1000;
+
+    /** Enough to confirm a change of an error, and of a rare operation. */
+    private static final int TRACES_PER_ERROR = 30;
+
+    private static final int TRACES_PER_ROOT = 12;
+
+    /** The further traces of all errors together, and likewise those of all roots. */
+    private static final int FURTHER_TRACES = 1200;
+
+    /**
+     * Where strata are many, the largest get at least so many, and the others none of their own.
+     */
+    private static final int LEAST_TRACES = 4;
+
+    /** A stratum from which fewer are expected may get none, so it has the weight of its rate. */
+    private static final int RELIABLE_TRACES = 8;
+
+    /** Fewer traces are drawn if they would have more spans. */
+    private static final int MAX_SPANS = 300_000;
+
+    private static final int MIN_TRACES = 50;
+
+    private final Population population;
+    private final SelectedTraces choice;
+    private final JoinedSplitTraces joined;
+    private final Map<Long, Double> counts;
+    private final SamplingRates rates;
+
+    /** The parts of a drawn trace. */
+    private record Drawn(
+            TraceId id, List<CallTreeBuilder.Fragment> fragments, Set<Object> sources) {}
+
+    /**
+     * Prepares a sample.
+     *
+     * @param favoured strata of errors that get their traces however many others there are
+     */
+    public StratifiedSampler(Population population, Set<Long> favoured)
+            throws InterruptedException {
+        this.population = population;
+        this.counts = population.strata().byStratum();
+        this.choice = population.choice();
+        this.joined = population.range().joined();
+        this.rates = ratesFor(population.strata(), favoured);
+    }
+
+    private SamplingRates ratesFor(StratumSizes all, Set<Long> favoured) {
+        double traces = Math.max(1, all.traces());
+        double fitting = Math.max(MIN_TRACES, MAX_SPANS * traces / Math.max(1, all.spans()));
+        double scale =
+                Math.min(1, fitting / Math.min(traces, TRACES + 2 * FURTHER_TRACES))
+                        / choice.extent().share();
+        double base = TRACES * scale / traces;
+        Map<Long, Double> byStratum =
+                new HashMap<>(
+                        Map.of(SamplingRates.OTHER_ROOTS, base, SamplingRates.OTHER_ERRORS, base));
+        for (boolean withErrors : List.of(true, false)) {
+            List<Long> strata =
+                    counts.keySet().stream()
+                            .filter(one -> StratumSizes.hasErrors(one) == withErrors)
+                            .sorted(
+                                    Comparator.comparingDouble((Long one) -> -counts.get(one))
+                                            .thenComparing(one -> one))
+                            .toList();
+            int most = withErrors ? TRACES_PER_ERROR : TRACES_PER_ROOT;
+            int each = Math.clamp(FURTHER_TRACES / Math.max(1, strata.size()), LEAST_TRACES, most);
+            strata.stream()
+                    .limit(FURTHER_TRACES / LEAST_TRACES)
+                    .forEach(
+                            one ->
+                                    byStratum.put(
+                                            one, Math.max(base, each * scale / counts.get(one))));
+        }
+        favoured.stream()
+                .filter(counts::containsKey)
+                .forEach(
+                        one ->
+                                byStratum.put(
+                                        one,
+                                        Math.max(
+                                                base, TRACES_PER_ERROR * scale / counts.get(one))));
+        byStratum.replaceAll((_, rate) -> Math.min(1, rate));
+        return new SamplingRates(byStratum);
+    }
+
+    /** The drawn traces, in a random order. */
+    public List<WeightedTrace> draw() throws InterruptedException {
+        Map<Long, Drawn> drawn = new HashMap<>();
+        long[] bytes = {0};
+        HashIndex split = drawSplit();
+        population
+                .range()
+                .ask(
+                        new SampleCallTrees(
+                                new SelectedTraces(
+                                        choice.extent(),
+                                        choice.filter(),
+                                        choice.split(),
+                                        new HashIndex(0),
+                                        1),
+                                rates,
+                                split),
+                        split.size() > 0,
+                        (source, answer) -> {
+                            add(source, answer, drawn);
+                            population.session().hold(bytes[0] += answer.memoryBytes());
+                        });
+        Map<Long, CountedTrace> traces =
+                Maps.toMap(
+                        drawn.keySet(),
+                        key ->
+                                joined.find(key) < 0
+                                        ? drawn.get(key).fragments.getFirst().asWhole()
+                                        : joined.get(joined.find(key)));
+        Map<Long, Double> weights = weightsOf(traces);
+        List<WeightedTrace> sample = new ArrayList<>();
+        traces.forEach(
+                (key, trace) -> {
+                    Drawn one = drawn.get(key);
+                    TraceMatch match = CallTreeBuilder.of(one.id, trace, one.fragments);
+                    double weight = weights.get(key) * match.details().adjustedCount();
+                    sample.add(new WeightedTrace(match, weight, key, List.copyOf(one.sources)));
+                    population.session().hold(bytes[0] += match.memoryBytes());
+                });
+        sample.sort(Comparator.comparingDouble(one -> TraceOrder.shareUpTo(one.id())));
+        return sample;
+    }
+
+    private HashIndex drawSplit() {
+        HashIndex keys = new HashIndex(0);
+        for (int number = 0; number < joined.size(); number++) {
+            if (choice.selects(joined.key(number))) {
+                JoinedTrace trace = joined.get(number);
+                if (population.plan().covers(trace.rows().countedSecond(trace.row()))
+                        && !trace.rows().isOnlyLogged(trace.row())
+                        && rates.draws(trace, joined.samplingHashOf(trace))) {
+                    keys.add(joined.key(number));
+                }
+            }
+        }
+        return keys;
+    }
+
+    private static void add(SourceFragments source, RowsResult answer, Map<Long, Drawn> drawn) {
+        TraceRows rows = answer.fragments();
+        PackedColumns ids = answer.list();
+        long salt = CountedRowGroup.saltOf(source.tenant());
+        for (int row = 0, span = 0; row < rows.size(); span += rows.spanCount(row++)) {
+            TraceId id =
+                    new TraceId(
+                            ids.get(SampleCallTrees.ID_HIGH, row),
+                            ids.get(SampleCallTrees.ID_LOW, row));
+            Drawn trace =
+                    drawn.computeIfAbsent(
+                            rows.hash(row) + salt,
+                            _ -> new Drawn(id, new ArrayList<>(), new HashSet<>()));
+            trace.fragments.add(new CallTreeBuilder.Fragment(rows, row, answer.spans(), span));
+            trace.sources.add(source.key());
+        }
+    }
+
+    /** By key, how many stored traces each drawn one stands for. */
+    private Map<Long, Double> weightsOf(Map<Long, CountedTrace> traces) {
+        Map<Long, Double> stored = new HashMap<>();
+        counts.forEach(
+                (stratum, count) -> stored.merge(rates.drawnAs(stratum), count, Double::sum));
+        Map<Long, Long> strata =
+                Maps.transformValues(
+                        traces,
+                        one -> rates.drawnAs(StratumSizes.stratumOf(one.top(), one.errors())));
+        Multiset<Long> drawn = HashMultiset.create(strata.values());
+        return Maps.transformValues(
+                strata,
+                stratum -> {
+                    double rate = rates.byStratum().get(stratum) * choice.extent().share();
+                    double count = stored.getOrDefault(stratum, 0.0);
+                    return rate * count < RELIABLE_TRACES ? 1 / rate : count / drawn.count(stratum);
+                });
+    }
+}

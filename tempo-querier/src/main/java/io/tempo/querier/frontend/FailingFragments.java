@@ -1,0 +1,72 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceFragments;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** What scans have found out about parts of split traces; see {@link Answer.Traces#failing}. */
+final class FailingFragments {
+    private final Map<Key, Failing> known = new HashMap<>();
+    private int tests;
+
+    private record Key(Object source, int test) {}
+
+    /** Some of the split traces of a place, by their indexes. */
+    private record Failing(TraceIds split, BitSet indexes) {
+        boolean contains(TraceId id) {
+            return split.contains(id) && indexes.get(split.indexOf(id));
+        }
+    }
+
+    void add(Job scan, List<TraceIds> failing) {
+        tests = Math.max(tests, failing.size());
+        for (int test = 0; test < failing.size(); test++) {
+            Failing fragments =
+                    known.computeIfAbsent(
+                            new Key(SourceFragments.keyOf(scan.tenant(), scan.scope()), test),
+                            _ -> new Failing(scan.subset().without(), new BitSet()));
+            failing.get(test).stream()
+                    .mapToInt(fragments.split::indexOf)
+                    .filter(index -> index >= 0)
+                    .forEach(fragments.indexes::set);
+        }
+    }
+
+    /**
+     * A job that joins traces, without those of which all parts fail a test; empty if none is left.
+     */
+    Optional<PlannedJob> narrow(PlannedJob join) {
+        List<SourceFragments> shares = ((Scope.Shares) join.job().scope()).shares();
+        for (int test = 0; test < tests; test++) {
+            shares = passing(shares, test);
+        }
+        return shares.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        JoinPlanner.jobOn(
+                                join.job().task(), shares, SourceFragments.timesOf(shares)));
+    }
+
+    private List<SourceFragments> passing(List<SourceFragments> shares, int test) {
+        List<TraceIds> bySource = new ArrayList<>();
+        for (SourceFragments share : shares) {
+            Failing fragments = known.get(new Key(share.key(), test));
+            bySource.add(share.traces().filter(id -> fragments == null || !fragments.contains(id)));
+        }
+        TraceIds any = TraceIds.union(bySource);
+        return shares.stream()
+                .map(share -> share.with(share.traces().intersection(any)))
+                .filter(share -> !share.traces().isEmpty())
+                .toList();
+    }
+}
