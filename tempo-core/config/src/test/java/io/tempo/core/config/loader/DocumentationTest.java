@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
 class DocumentationTest {
 
     private static final Pattern ROW =
-            Pattern.compile("^\\| `([a-z_0-9.\\[\\]]+)` \\| (?:`([^`]*)`|–) \\| (\\S.*) \\|$");
+            Pattern.compile("^\\| `([a-z_0-9.\\[\\]<>]+)` \\| (?:`([^`]*)`|–) \\| (\\S.*) \\|$");
 
     private static String document() throws IOException {
         return Files.readString(Path.of("../..", "docs", "configuration.md"));
@@ -46,7 +46,7 @@ class DocumentationTest {
             if (row.matches()) {
                 listed.put(row.group(1), row.group(2) == null ? "" : row.group(2));
             } else {
-                assertThat(line).matches("|## .*|### .*|\\| Key .*|\\|---.*");
+                assertThat(line).matches("|## .*|### .*|\\| Key .*|\\|---.*|`<.*|These keys.*");
             }
         }
         Map<String, String> honoured = new TreeMap<>();
@@ -80,7 +80,7 @@ class DocumentationTest {
         return machine ? "<hostname>" : Rendering.defaultOf(leaf);
     }
 
-    /** Keys that several receivers or filter policies share are listed once. */
+    /** Keys that several receivers, clients or filter policies share are listed once. */
     private static String listed(String path) {
         String shared =
                 path.replaceFirst("jaeger\\.protocols\\.grpc\\.(?!endpoint)", "otlp.protocols.grpc.")
@@ -91,6 +91,10 @@ class DocumentationTest {
                         .replaceFirst(
                                 "overrides\\.user_conf\\w+\\.client\\.(?=\\w+\\.)", "storage.trace.")
                         .replaceFirst("internal_(?=server\\.(http_)?tls)", "")
+                        .replaceFirst("^server\\.(http|grpc)_tls_config\\.", "<listener>.")
+                        .replaceFirst(".*otlp\\.protocols\\.\\w+\\.(?=tls\\.)", "<receiver>.")
+                        .replaceFirst("(ingest\\.kafka|.*grpc_client_config)(?=\\.tls_)", "<client>")
+                        .replaceFirst(".*(?=\\.tls_config\\.)", "<http_client>")
                         .replace("kafka.auth.tls.", "kafka.tls.")
                         .replace("kafka.auth.plain_text.", "kafka.auth.sasl.");
         return shared.replaceFirst(
