@@ -16,6 +16,12 @@ final class RampUp {
     /** After this time the number first doubles without any result. */
     static final Duration PATIENCE = Duration.ofMillis(100);
 
+    /**
+     * The patience of a search that its first jobs are likely to answer. A scan in a bucket takes
+     * several rounds of reads, and the reads of all jobs that begin meanwhile would be wasted.
+     */
+    static final Duration LONG_PATIENCE = Duration.ofSeconds(2);
+
     private static final int GROWTH = 8;
 
     private final Predicate<PlannedJob> isSample;

@@ -4,6 +4,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
+import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
@@ -86,9 +87,11 @@ final class SearchMerger implements Merger {
                                         DeferredMatches.isAllowedIn(job)
                                                 && job.source().equals(timed.getFirst().source()))
                         .count();
+        // A word or a pattern is mostly rare, and takes long to scan for.
+        boolean seeksText = LiteralSearch.of(task.partFilters()).isPresent();
         return new RampUp(
                 ofAnyTime + (int) Math.max(NEWEST_JOBS, ofNewestBlock),
-                RampUp.PATIENCE,
+                seeksText ? RampUp.PATIENCE : RampUp.LONG_PATIENCE,
                 job -> job.job().scope().isStored() && job.startNanos() <= until,
                 () -> (double) Math.max(top.size(), deferred.size()) / task.limits().traces());
     }
