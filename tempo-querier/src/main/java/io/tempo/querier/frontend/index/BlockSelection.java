@@ -156,15 +156,7 @@ public final class BlockSelection {
 
     /** The blocks that have an index and are still to be scanned, by file. */
     List<IndexedBlocks> indexed() {
-        List<IndexedBlocks> left = new ArrayList<>();
-        for (IndexedBlocks each : indexed) {
-            List<Block> blocks =
-                    each.blocks().stream().filter(block -> isScanned(block.meta())).toList();
-            if (!blocks.isEmpty()) {
-                left.add(new IndexedBlocks(each.source(), each.members(), blocks));
-            }
-        }
-        return left;
+        return IndexedBlocks.only(indexed, this::isScanned);
     }
 
     /** Asks some files side by side, as {@link IndexReads#each}. */

@@ -4,7 +4,9 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.file.IndexFile;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * An index file, and those of its blocks that a query covers.
@@ -23,5 +25,18 @@ record IndexedBlocks(Source source, List<IndexFile.Member> members, List<Block> 
 
     IndexFile.Member member(Block block) {
         return members.get(block.member);
+    }
+
+    /** The files that have wanted blocks, each with only these. */
+    static List<IndexedBlocks> only(List<IndexedBlocks> files, Predicate<BlockMeta> wanted) {
+        List<IndexedBlocks> left = new ArrayList<>();
+        for (IndexedBlocks file : files) {
+            List<Block> blocks =
+                    file.blocks.stream().filter(block -> wanted.test(block.meta())).toList();
+            if (!blocks.isEmpty()) {
+                left.add(new IndexedBlocks(file.source, file.members, blocks));
+            }
+        }
+        return left;
     }
 }

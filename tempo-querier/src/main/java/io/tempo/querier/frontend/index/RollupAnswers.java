@@ -1,7 +1,9 @@
 package io.tempo.querier.frontend.index;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.rollup.RollupQuery;
 import io.tempo.core.memory.MemoryRefusedException;
@@ -15,6 +17,7 @@ import io.tempo.querier.frontend.index.IndexedBlocks.Block;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -29,17 +32,51 @@ public final class RollupAnswers {
     /** Their heads and directories are in memory together. */
     private static final int FILES_AT_A_TIME = 128;
 
+    /** At most so many blocks are scanned only because their rollups have too few exemplars. */
+    private static final int MAX_SCANS_FOR_EXEMPLARS = 4;
+
     private RollupAnswers() {}
 
     /** Adds to {@code all} what rollups can answer exactly, and notes that in the selection. */
     public static void add(RollupQuery query, BlockSelection selection, PartialSeries all)
             throws InterruptedException {
-        for (List<IndexedBlocks> files : Lists.partition(selection.indexed(), FILES_AT_A_TIME)) {
-            add(query, selection, files, all);
+        add(query, selection, selection.indexed(), all);
+        Optional<RollupQuery> lenient = query.withAnyExemplars();
+        if (lenient.isPresent()) {
+            add(lenient.get(), selection, withoutScansForExemplars(selection.indexed()), all);
         }
     }
 
+    /** Leaves out a few blocks that are spread evenly over time; their scans give exemplars. */
+    private static List<IndexedBlocks> withoutScansForExemplars(List<IndexedBlocks> files) {
+        List<BlockMeta> byTime =
+                files.stream()
+                        .flatMap(file -> file.blocks().stream())
+                        .map(Block::meta)
+                        .sorted(
+                                Comparator.comparingLong(BlockMeta::endNanos)
+                                        .thenComparing(BlockMeta::blockId))
+                        .toList();
+        Set<BlockMeta> scanned = Sets.newIdentityHashSet();
+        int scans = Math.min(MAX_SCANS_FOR_EXEMPLARS, byTime.size());
+        for (int i = 0; i < scans; i++) {
+            scanned.add(byTime.get((2 * i + 1) * byTime.size() / (2 * scans)));
+        }
+        return IndexedBlocks.only(files, block -> !scanned.contains(block));
+    }
+
     private static void add(
+            RollupQuery query,
+            BlockSelection selection,
+            List<IndexedBlocks> files,
+            PartialSeries all)
+            throws InterruptedException {
+        for (List<IndexedBlocks> some : Lists.partition(files, FILES_AT_A_TIME)) {
+            addTogether(query, selection, some, all);
+        }
+    }
+
+    private static void addTogether(
             RollupQuery query,
             BlockSelection selection,
             List<IndexedBlocks> files,

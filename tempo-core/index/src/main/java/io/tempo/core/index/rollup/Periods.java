@@ -5,9 +5,12 @@ import io.tempo.core.model.SeededHash;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.UnaryOperator;
 
 /**
@@ -21,6 +24,9 @@ final class Periods {
 
     /** Each divides the next. */
     private static final List<Integer> SECONDS = List.of(5, 15, 60, 300, 900);
+
+    /** The lengths of periods for a rollup that has no room for all candidates. */
+    private static final List<Integer> LONG_SECONDS = List.of(3600, 4 * 3600, 24 * 3600);
 
     private final long maxCells;
     private final long maxShortCells;
@@ -124,9 +130,33 @@ final class Periods {
 
     /** The length of the periods in seconds, then the candidates. */
     byte[] exemplars() {
+        return encode(seconds, cells.stream().map(cell -> cell.best).toList());
+    }
+
+    /** As {@link #exemplars}, with the shortest of the long periods that fits into some bytes. */
+    Optional<byte[]> fewerExemplars(long maxBytes) {
+        return LONG_SECONDS.stream()
+                .map(length -> encode(length, bestOfPeriods(length * Layer.SECOND_NANOS)))
+                .filter(page -> page.length <= maxBytes)
+                .findFirst();
+    }
+
+    private List<Candidate> bestOfPeriods(long nanos) {
+        record Key(int group, long period) {}
+        Map<Key, Candidate> best = new LinkedHashMap<>();
+        for (Cell cell : cells) {
+            best.merge(
+                    new Key(cell.group, (cell.best.startNanos() - 1) / nanos),
+                    cell.best,
+                    BinaryOperator.minBy(Candidate.BEST_FIRST));
+        }
+        return List.copyOf(best.values());
+    }
+
+    private static byte[] encode(int seconds, List<Candidate> candidates) {
         PageOutput out = new PageOutput();
         out.writeVarint(seconds);
-        Candidate.encode(cells.stream().map(cell -> cell.best).toList(), out);
+        Candidate.encode(candidates, out);
         return out.toByteArray();
     }
 

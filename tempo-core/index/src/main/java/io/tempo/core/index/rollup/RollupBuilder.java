@@ -43,7 +43,7 @@ final class RollupBuilder implements IndexPart.Builder {
     private long maxBytes;
     private final Timeline.Builder timeline = new Timeline.Builder();
     private final Map<RollupView, ViewBuilder> views = new EnumMap<>(RollupView.class);
-    private Map<RollupSection, byte[]> kept = Map.of();
+    private Map<RollupSection, byte[]> kept = new HashMap<>();
     private boolean leftOut;
 
     RollupBuilder(BlockReader block, long memoryBytes) {
@@ -116,6 +116,11 @@ final class RollupBuilder implements IndexPart.Builder {
             with.put(section, pages.get(section));
             if (bytes(with) <= maxBytes) {
                 kept = with;
+            } else if (section instanceof RollupSection.OfExemplars(RollupView view, int tier)) {
+                // A chart of days needs only few exemplars. Half the room stays for later counts.
+                views.get(view)
+                        .fewerExemplars(tier, (maxBytes - bytes(kept)) / 2)
+                        .ifPresent(page -> kept.put(section, page));
             }
         }
     }

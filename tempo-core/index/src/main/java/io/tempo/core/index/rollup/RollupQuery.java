@@ -36,18 +36,33 @@ public final class RollupQuery {
     private final MetricsPlan plan;
     private final List<ViewQuery> functions;
 
-    private RollupQuery(MetricsPlan plan, List<ViewQuery> functions) {
+    /** Whether a block is left to a scan if its rollup has too few exemplars. */
+    private final boolean needsExemplars;
+
+    private RollupQuery(MetricsPlan plan, List<ViewQuery> functions, boolean needsExemplars) {
         this.plan = plan;
         this.functions = functions;
+        this.needsExemplars = needsExemplars;
     }
 
     /** Empty if the query needs something that no rollup has. */
     public static Optional<RollupQuery> of(MetricsPlan plan) {
         List<Aggregation> all = plan.aggregations();
         List<ViewQuery> functions = all.stream().flatMap(a -> ViewQuery.of(a).stream()).toList();
+        boolean needsExemplars = functions.stream().anyMatch(ViewQuery::hasExemplars);
         return all.isEmpty() || functions.size() < all.size()
                 ? Optional.empty()
-                : Optional.of(new RollupQuery(plan, functions));
+                : Optional.of(new RollupQuery(plan, functions, needsExemplars));
+    }
+
+    /**
+     * The same query, which is content with the exemplars that a rollup has, even with none. Empty
+     * if this query already is.
+     */
+    public Optional<RollupQuery> withAnyExemplars() {
+        return needsExemplars
+                ? Optional.of(new RollupQuery(plan, functions, false))
+                : Optional.empty();
     }
 
     /**
@@ -94,7 +109,9 @@ public final class RollupQuery {
         }
         List<RollupRead> readings = new ArrayList<>();
         for (ViewQuery function : functions) {
-            RollupRead.plan(function, axis, file, member, directory).ifPresent(readings::add);
+            RollupRead.plan(function, axis, file, member, directory)
+                    .filter(reading -> !needsExemplars || !reading.lacksExemplars())
+                    .ifPresent(readings::add);
         }
         return readings.size() == functions.size() && directory.timeline().isRegular(axis)
                 ? Optional.of(readings)
@@ -154,14 +171,14 @@ public final class RollupQuery {
             }
             BitSet answered = new BitSet();
             for (Member member : members) {
-                boolean exact = true;
+                boolean suffices = true;
                 for (RollupRead reading : member.readings) {
-                    exact &= reading.chooseExemplars(pages);
+                    suffices &= reading.chooseExemplars(pages) || !needsExemplars;
                 }
-                for (int f = 0; exact && f < member.readings.size(); f++) {
+                for (int f = 0; suffices && f < member.readings.size(); f++) {
                     member.readings.get(f).addTo(inputs.get(f), pages);
                 }
-                answered.set(member.number, exact);
+                answered.set(member.number, suffices);
             }
             inputs.forEach(SeriesInput::finish);
             return new Answer(series, answered);

@@ -37,6 +37,7 @@ final class RollupRead {
     private final Map<RollupSection, Integer> needed = new LinkedHashMap<>();
 
     private List<Candidate> exemplars = List.of();
+    private boolean lacksExemplars;
 
     private RollupRead(ViewQuery query, TimeAxis axis, Timeline timeline, Groups groups) {
         this.query = query;
@@ -47,7 +48,7 @@ final class RollupRead {
         this.selected = evaluation.candidates();
     }
 
-    /** Chooses the smallest sections that give the exact answer; empty if some are missing. */
+    /** Chooses the smallest sections that give the exact values; empty if some are missing. */
     static Optional<RollupRead> plan(
             ViewQuery query, TimeAxis axis, IndexFile file, int member, Directory directory) {
         Groups groups = directory.views().get(query.view());
@@ -64,12 +65,18 @@ final class RollupRead {
             }
             List<RollupSection> candidates =
                     List.of(new RollupSection.OfExemplars(query.view(), tier));
-            if (!reading.needSmallest(reading.sources(tier), file, member)
-                    || (query.hasExemplars() && !reading.needSmallest(candidates, file, member))) {
+            if (!reading.needSmallest(reading.sources(tier), file, member)) {
                 return Optional.empty();
             }
+            reading.lacksExemplars |=
+                    query.hasExemplars() && !reading.needSmallest(candidates, file, member);
         }
         return Optional.of(reading);
+    }
+
+    /** Whether the rollup has left out the exemplars of a tier with matching spans. */
+    boolean lacksExemplars() {
+        return lacksExemplars;
     }
 
     /** Whether a tier may have matching spans, and has dropped a dimension that the query reads. */
@@ -130,6 +137,7 @@ final class RollupRead {
         long lastQuarter = Candidate.quarter(end);
         boolean inLastQuarter = timeline.overlaps(lastQuarter * ExemplarSlots.QUARTER_NANOS, end);
         long periodNanos = 0;
+        boolean missesLast = false;
         boolean histogram = query.precision().equals(Optional.of(Precision.POWERS_OF_TWO));
         for (Map.Entry<RollupSection, Integer> entry : needed.entrySet()) {
             if (!(entry.getKey() instanceof RollupSection.OfExemplars(RollupView _, int tier))) {
@@ -153,15 +161,15 @@ final class RollupRead {
                 } else if (slots.isAligned()
                         && inLastQuarter
                         && Candidate.quarter(span.startNanos()) == lastQuarter) {
-                    return false;
+                    missesLast = true;
                 }
             }
         }
         exemplars = new ArrayList<>(Arrays.asList(best));
         exemplars.removeIf(Objects::isNull);
-        return slots.isAligned()
-                || periodNanos <= MIN_SLOT_PART * slots.lengthNanos()
-                || MIN_SLOT_PART * exemplars.size() >= slots.count(timeline::overlaps);
+        return !missesLast
+                && (periodNanos <= MIN_SLOT_PART * slots.lengthNanos()
+                        || MIN_SLOT_PART * exemplars.size() >= slots.count(timeline::overlaps));
     }
 
     /** Adds the counts and the chosen exemplars to the function's series. */

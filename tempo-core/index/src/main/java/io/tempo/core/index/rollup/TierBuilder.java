@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -146,6 +147,11 @@ final class TierBuilder {
         if (periods != null) {
             periods.replace(span -> span.in(merged[span.group()]));
         }
+    }
+
+    /** As {@link Periods#fewerExemplars}; empty if the tier keeps no exemplars. */
+    Optional<byte[]> fewerExemplars(long maxBytes) {
+        return periods == null ? Optional.empty() : periods.fewerExemplars(maxBytes);
     }
 
     /** Adds the pages of those of some sections that are this tier's and could be built. */

@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Groups and counts the spans of one view of a block. The query engine evaluates the view's
@@ -293,5 +294,10 @@ final class ViewBuilder {
             tiers.get(tier).addPages(tier, sections, maxPageBytes, pages);
         }
         return pages;
+    }
+
+    /** As {@link Periods#fewerExemplars}, for one tier. */
+    Optional<byte[]> fewerExemplars(int tier, long maxBytes) {
+        return tiers.get(tier).fewerExemplars(maxBytes);
     }
 }

@@ -13,6 +13,7 @@ import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.PageInput;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -112,8 +113,30 @@ final class RolledUpBlocks {
                 }
             }
         }
-        assertThat(text(plan, mixed)).as("%s on %s", query, axis).isEqualTo(text(plan, scanned));
+        // Where slots are shorter than its periods, a rollup has fewer spans to choose from.
+        boolean sameChoice =
+                plan.aggregations().stream().allMatch(one -> one.exemplars().isAligned())
+                        && !hasLongPeriods(file);
+        assertThat(text(plan, mixed, sameChoice))
+                .as("%s on %s", query, axis)
+                .isEqualTo(text(plan, scanned, sameChoice));
         return answered.cardinality();
+    }
+
+    /** Whether a rollup has kept fewer exemplars than one for each group and quarter of an hour. */
+    static boolean hasLongPeriods(IndexFile file) throws IOException {
+        for (int member = 0; member < file.members().size(); member++) {
+            for (RollupSection section : RollupSection.ALL) {
+                int page = RollupPart.page(file, member, section);
+                if (section instanceof RollupSection.OfExemplars
+                        && page >= 0
+                        && file.pageBytes(RollupPart.SECTIONS, page) > 0
+                        && new PageInput(file.page(RollupPart.SECTIONS, page)).readVarint() > 900) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private void scan(BlockMeta block, MetricsPlan plan, PartialSeries series) throws IOException {
@@ -123,17 +146,15 @@ final class RolledUpBlocks {
         }
     }
 
-    private static List<List<Object>> text(MetricsPlan plan, PartialSeries series) {
-        // Where slots are short, a rollup has fewer spans to choose from than a scan.
-        boolean sameChoice =
-                plan.aggregations().stream().allMatch(one -> one.exemplars().isAligned());
+    private static List<List<Object>> text(
+            MetricsPlan plan, PartialSeries series, boolean withExemplars) {
         return plan.finish(series).stream()
                 .map(
                         one ->
                                 List.of(
                                         one.labels(),
                                         Arrays.toString(one.values()),
-                                        sameChoice ? one.exemplars() : List.of()))
+                                        withExemplars ? one.exemplars() : List.of()))
                 .toList();
     }
 }

@@ -162,6 +162,15 @@ class RollupTest {
     }
 
     @Test
+    void withoutRoomForAllExemplarsThoseForAChartOfDaysAreKept() throws IOException {
+        IndexFile file = index(traces(1200, t -> "GET /" + t % 135).columns());
+        TimeAxis axis = TimeAxis.range(MIDNIGHT - 12 * DAY, MIDNIGHT + DAY, HOUR);
+
+        assertThat(blocks.compare(file, "{ } | rate()", axis)).isOne();
+        assertThat(RolledUpBlocks.hasLongPeriods(file)).isTrue();
+    }
+
+    @Test
     void answerWhichServicesHaveLinks() throws IOException {
         TestSpans spans = traces(100, _ -> "GET");
         spans.begin(7777, 1, 0).time(MIDNIGHT + HOUR, 5);
