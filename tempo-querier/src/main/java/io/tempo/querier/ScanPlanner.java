@@ -8,7 +8,6 @@ import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.rows.Filters;
 import io.tempo.core.memory.Purpose;
-import io.tempo.core.model.TraceId;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.traceql.ErrorConditions;
@@ -31,7 +30,6 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -130,8 +128,7 @@ final class ScanPlanner {
                                                     table,
                                                     possible))
                             .or(() -> byException(index, number, table, visitor))
-                            .or(() -> byTime(table))
-                            .or(() -> byIds(table));
+                            .or(() -> byTime(table));
             probes.forEach(probe -> stats.add(0, 0, probe.scan.bytesRead()));
             if (few.isPresent()) {
                 return few.get();
@@ -183,9 +180,6 @@ final class ScanPlanner {
     /** Reads some traces from the excerpt if it has them all, or from the block if they are few. */
     private Optional<Plan> narrowed(
             BlockIndexReader index, int rowGroup, TraceTable table, BitSet traces, String step) {
-        if (task instanceof SearchTask search && !search.ids().isEmpty()) {
-            traces.and(rowsOf(search.ids(), table));
-        }
         for (TraceCopyFile copyFile :
                 traces.isEmpty() ? List.<TraceCopyFile>of() : index.copyFiles(job)) {
             if (copyFile.rowGroup() == rowGroup
@@ -282,20 +276,6 @@ final class ScanPlanner {
                 .forEach(traces::set);
         return Optional.of(new Few(traces, "narrowed by the time range"))
                 .filter(_ -> areFew(traces, table));
-    }
-
-    private Optional<Few> byIds(TraceTable table) {
-        return task instanceof SearchTask search && !search.ids().isEmpty()
-                ? Optional.of(new Few(rowsOf(search.ids(), table), "narrowed by trace ids"))
-                : Optional.empty();
-    }
-
-    private static BitSet rowsOf(Set<TraceId> ids, TraceTable table) {
-        BitSet rows = new BitSet();
-        IntStream.range(0, table.traceCount())
-                .filter(row -> ids.contains(table.traceId(row)))
-                .forEach(rows::set);
-        return rows;
     }
 
     private static boolean areFew(BitSet traces, TraceTable table) {

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -51,7 +50,6 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final long since;
     private final Predicate<TraceId> wanted;
     private final Optional<TracePosition> after;
-    private final Set<TraceId> ids;
     private final int positionsFrom;
 
     /** What traces have to be like. */
@@ -87,7 +85,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @throws io.tempo.core.traceql.TraceQlException if the query is none that finds spans
      */
     public SearchTask(Question question, Limits limits) {
-        this(question, limits, 0, ANY_TRACE, Optional.empty(), Set.of(), 0);
+        this(question, limits, 0, ANY_TRACE, Optional.empty(), 0);
     }
 
     private SearchTask(
@@ -96,9 +94,8 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
             long since,
             Predicate<TraceId> wanted,
             Optional<TracePosition> after,
-            Set<TraceId> ids, int positionsFrom) {
- this.positionsFrom = positionsFrom;
- this.ids = ids;
+            int positionsFrom) {
+        this.positionsFrom = positionsFrom;
         this.after = after;
         this.since = since;
         this.wanted = wanted;
@@ -141,22 +138,12 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * @param moment 0 for all traces
      */
     public SearchTask since(long moment) {
-        return new SearchTask(question, limits, moment, wanted, after, ids, positionsFrom);
+        return new SearchTask(question, limits, moment, wanted, after, positionsFrom);
     }
 
     /** The same search among some traces only. */
     public SearchTask among(Predicate<TraceId> traces) {
-        return new SearchTask(question, limits, since, traces, after, ids, positionsFrom);
-    }
-
-    /**
-     * A search that finds all of some traces that match, with one span of each span set. 
-     *
-     * @param traces not empty
-     */
-    public SearchTask only(Set<TraceId> traces) {
-        Limits all = new Limits(limits.startNanos, limits.endNanos, traces.size(), 1, limits.maxBytes);
-        return new SearchTask(question, all, 0, traces::contains, after, Set.copyOf(traces), 0);
+        return new SearchTask(question, limits, since, traces, after, positionsFrom);
     }
 
     /**
@@ -164,17 +151,12 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
      * io.tempo.core.search.TraceMatch#at positions} of its matches if it has at least so many; 0 for never.
      */
     public SearchTask withPositionsFrom(int matches) {
-        return matches == positionsFrom ? this : new SearchTask(question, limits, since, wanted, after, ids, matches);
+        return matches == positionsFrom ? this : new SearchTask(question, limits, since, wanted, after, matches);
     }
 
     /** See {@link #withPositionsFrom}. */
     public int positionsFrom() {
         return positionsFrom;
-    }
-
-    /** See {@link #only}; empty for any trace. */
-    public Set<TraceId> ids() {
-        return ids;
     }
 
     /**
@@ -194,7 +176,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                         Math.clamp((long) limits.traces + more, 1, Integer.MAX_VALUE),
                         limits.spansPerSpanSet,
                         limits.maxBytes);
-        return new SearchTask(question, wider, since, wanted, position, ids, positionsFrom);
+        return new SearchTask(question, wider, since, wanted, position, positionsFrom);
     }
 
     /** See {@link #after(Optional, int)}; empty for the first page. */
@@ -263,7 +245,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
     @Override
     public Object key() {
-        return List.of("search", question, limits.traces(), limits.spansPerSpanSet(), after, ids, positionsFrom);
+        return List.of("search", question, limits.traces(), limits.spansPerSpanSet(), after, positionsFrom);
     }
 
     @Override

@@ -130,7 +130,6 @@ final class JobCodec {
                         .setMaxBytes(task.limits().maxBytes())
                         .setSince(task.since()).setPositionsFrom(task.positionsFrom());
         task.after().map(Positions::encode).ifPresent(search::setAfter);
-        task.ids().forEach(id -> search.addIds(bytes(id)));
         switch (task.question()) {
             case SearchTask.Question.TraceQlQuery query -> search.setQuery(query.text());
             case SearchTask.Question.Tags tags ->
@@ -264,8 +263,9 @@ final class JobCodec {
                                 ? Optional.of(Positions.decode(message.getAfter()))
                                 : Optional.empty(),
                         0);
+        // Only the query-frontends of version 0.7 send ids.
         List<TraceId> ids = message.getIdsList().stream().map(Positions::id).toList();
-        return ids.isEmpty() ? task : task.only(Set.copyOf(ids));
+        return ids.isEmpty() ? task : task.among(Set.copyOf(ids)::contains);
     }
 
     private static SeriesTask series(SeriesMessage message) {

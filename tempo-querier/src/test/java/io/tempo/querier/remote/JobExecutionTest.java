@@ -2,6 +2,8 @@ package io.tempo.querier.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.jobs.JobFailureKind;
@@ -9,11 +11,15 @@ import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TableVisitor;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.Task;
 
@@ -73,6 +79,24 @@ final class JobExecutionTest {
             Job job = new Job(new TenantId("t"), new Task.FindTraces(List.of()), scope);
             assertThat(JobCodec.decode(JobCodec.encode(job)).scope()).isEqualTo(scope);
         }
+    }
+
+    @Test
+    void aSearchOfAnEarlierFrontendWantsOnlyTheTracesThatItNames() {
+        TraceId named = new TraceId(0, 1);
+        SearchTask all =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery("{ }"),
+                        new SearchTask.Limits(1, 10, 1, 1, 1 << 20));
+        Job job = new Job(new TenantId("t"), all, new Scope.Places(List.of(), List.of()));
+        JobMessage.Builder message = JobCodec.encode(job).toBuilder();
+        message.getSearchBuilder().addIds(ByteString.copyFrom(named.toBytes()));
+
+        SearchTask decoded = (SearchTask) JobCodec.decode(message.build()).task();
+
+        TableVisitor<?> visitor = decoded.begin(CONTROL, () -> TraceIds.NONE);
+        assertThat(visitor.wants(named, 5, 1)).isTrue();
+        assertThat(visitor.wants(new TraceId(0, 2), 5, 1)).isFalse();
     }
 
     @Test

@@ -9,7 +9,6 @@ import com.linecorp.armeria.server.ServerBuilder;
 
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.config.loader.ConfigLoader;
-import io.tempo.core.model.TraceId;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.server.GrpcChannels;
@@ -38,7 +37,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -212,17 +210,6 @@ final class RemoteQueriersTest {
                             all.question(),
                             new SearchTask.Limits(1, all.endNanos() + 1, 1000, 3, 1L << 40));
             assertThat(search(wider, SearchPage.FIRST).work().work().bytes()).isZero();
-        }
-    }
-
-    @Test
-    void aSearchForSomeTracesFindsNoOthers() throws Exception {
-        try (var _ = querier(TestQueriers.of(kit.store), 2, MAX_MESSAGE)) {
-            SearchTask all = FrontendKit.search("{ }", 1000);
-            TraceId oldest = search(all, SearchPage.FIRST).traces().getLast().traceId();
-            assertThat(search(all.only(Set.of(oldest)), SearchPage.FIRST).traces())
-                    .extracting(TraceMatch::traceId)
-                    .containsExactly(oldest);
         }
     }
 
