@@ -17,7 +17,10 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The calls and the requests of each service, with their durations. Not thread-safe. */
+/**
+ * Counts the calls between services and the requests that each service receives, for the service
+ * map. Calls are counted with a histogram of their durations. Not thread-safe.
+ */
 public final class CallCounts {
     private static final int GROUP_BYTES = 200;
     private static final String UNKNOWN = new CallTarget(CallTarget.Kind.EXTERNAL, "", "").text();
@@ -25,21 +28,25 @@ public final class CallCounts {
     private final Map<Group, Histogram> groups = new HashMap<>();
 
     /**
-     * Spans that are counted together.
+     * The key under which spans are counted together.
      *
-     * @param service the full name of their own service
-     * @param call what they stand for. Without a target, they are the requests of their service:
-     *     server and consumer spans, and roots that are no calls
-     * @param weight how many each stands for. A negative one takes back calls that a part has
-     *     counted as unanswered, and that another part answers
+     * @param service the full name of the service that sent the spans
+     * @param call the call that the spans represent. If its target is empty, the spans are requests
+     *     to the service: server spans, consumer spans, and roots that are not calls
+     * @param weight how many real spans each counted span represents. A negative weight cancels
+     *     calls that one fragment of a split trace counted as unanswered, but that another fragment
+     *     answers
      */
     public record Group(String service, SpanType.Call call, double weight) {
+        /**
+         * Returns whether the spans are requests to the service, rather than calls with a target.
+         */
         public boolean isRequest() {
             return call.target().isEmpty();
         }
     }
 
-    /** The durations of each group. */
+    /** Returns the histogram of span durations for each group. */
     public Map<Group, Histogram> groups() {
         return Collections.unmodifiableMap(groups);
     }
@@ -53,12 +60,16 @@ public final class CallCounts {
         other.groups.forEach((group, durations) -> durations.forEach(of(group)::add));
     }
 
-    /** A counter for the spans of some rows, each of which stands for so many stored ones. */
+    /**
+     * Returns a counter for spans of {@code rows}. Each span counts as {@code weight} stored spans.
+     */
     Counter counter(TraceRows rows, double weight) {
         return new Counter(rows, weight);
     }
 
-    /** Counts spans by the numbers of their types. */
+    /**
+     * Counts spans by their span type number, and looks up the histograms of each type only once.
+     */
     final class Counter {
         private final TraceRows rows;
         private final double weight;
@@ -82,7 +93,8 @@ public final class CallCounts {
                 calls[type].add(duration, 1);
             }
             if (requests[type] != null) {
-                // Nobody asks for the durations of requests.
+                // Requests are only counted. Their durations are not needed, so all go into bucket
+                // 0.
                 requests[type].add(0, 1);
             }
         }
@@ -102,10 +114,12 @@ public final class CallCounts {
     }
 
     /**
-     * Corrects the counts of the parts of split traces, by the rules of {@link Calls}. An orphan of
-     * another service than its parent stands for a call, and its parent no longer does.
+     * Corrects the counts for calls whose caller and callee are in different fragments of a split
+     * trace, by the rules of {@link io.tempo.core.calls.Calls}. An orphan (a span whose parent is
+     * not in its fragment) that belongs to another service than its parent is counted as a call.
+     * The parent, which its own fragment counted as an unanswered call, is subtracted.
      *
-     * @param weight how many stored traces each of them stands for
+     * @param weight how many stored traces each joined trace represents
      */
     public void addLinks(FragmentJoin join, CountPlan plan, double weight) {
         Map<String, CallTarget> targets = new HashMap<>();
@@ -129,7 +143,8 @@ public final class CallCounts {
                 if (plan.covers(orphan.span().second())) {
                     addAnswer(parent.type(), isOpen ? target : null, orphan.span(), weight);
                     SpanType child = orphan.span().type();
-                    // The only span of a sidecar is no call of its own unless it names a target.
+                    // A sidecar's single span is not a call in itself, unless the span names a
+                    // target.
                     if (child.call() != null
                             && child.call().target().equals(UNKNOWN)
                             && !child.service().equals(parent.type().service())) {
@@ -152,7 +167,7 @@ public final class CallCounts {
                         && (child.hasError() || !parent.hasError()));
     }
 
-    /** Counts the call that a span stands for, if it has another service than its parent. */
+    /** Counts {@code span} as a call from the service of its parent, if their services differ. */
     private void addAnswer(SpanType parent, CallTarget named, BoundarySpan span, double weight) {
         SpanType child = span.type();
         if (child.service().equals(parent.service())) {
@@ -161,7 +176,7 @@ public final class CallCounts {
         boolean parentIsWorse =
                 parent.isOutgoing()
                         && (!child.hasError() || parent.outcome() == SpanOutcome.FAILED);
-        // A producer names its broker, which is no address of the consumer.
+        // The peer of a producer span is its broker, not an address of the consumer.
         boolean hasAddress = parent.kind() == SpanKind.CLIENT;
         CallTarget target =
                 new CallTarget(
@@ -182,7 +197,7 @@ public final class CallCounts {
         SpanType.Call call = type.call();
         double each = weight * type.adjustedCount();
         of(new Group(type.service(), call, -each)).add(span.duration(), 1);
-        // The only span of a proxy still answers the call of its own parent.
+        // A proxy with a single span still answers the call from its parent, so keep that call.
         if (!call.parentService().isEmpty() && !call.parentService().equals(type.service())) {
             String proxy = new CallTarget(CallTarget.Kind.SERVICE, "", "").text();
             SpanType.Call answer = new SpanType.Call(call.parentService(), proxy, call.outcome());
@@ -190,7 +205,7 @@ public final class CallCounts {
         }
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return groups.values().stream().mapToLong(one -> GROUP_BYTES + one.memoryBytes()).sum();
     }

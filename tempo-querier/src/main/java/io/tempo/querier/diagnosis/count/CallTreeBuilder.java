@@ -26,11 +26,14 @@ import java.util.Queue;
 import java.util.stream.IntStream;
 
 /**
- * Makes the call tree of a drawn trace from the rows of its spans. Spans with the same operation on
- * the same path from the root are added up, so a loop is one entry. Parents come before their
- * children. Of a tree with more than {@link TraceDetails#MAX_CALLS} entries the deepest are left
- * out. Only an entry in which an error began has the id of its span; the others have a {@linkplain
- * SpanRows#shortId short} one.
+ * Builds the call tree of a sampled trace from its span rows (the per-span summaries in a block's
+ * index).
+ *
+ * <p>Spans with the same operation on the same path from the root are added up. For example, a loop
+ * that runs one SQL query 50 times becomes one entry with a count of 50. Parents come before their
+ * children. If a tree has more than {@link TraceDetails#MAX_CALLS} entries, the deepest are left
+ * out. Only an entry in which an error began has a full span id; the other entries have a
+ * {@linkplain SpanRows#shortId short id}.
  */
 public final class CallTreeBuilder {
     private static final long SECOND = 1_000_000_000;
@@ -45,15 +48,21 @@ public final class CallTreeBuilder {
     private boolean isComplete = true;
     private boolean isNamed;
 
-    /** A part of a drawn trace, whose spans begin at a row of some {@link SpanRows}. */
+    /**
+     * The spans that a sampled trace has in one block or segment. The fragment is summarized in row
+     * {@code row} of {@code rows}, and its spans begin at {@code firstSpan} in {@code spans}.
+     */
     public record Fragment(TraceRows rows, int row, SpanRows spans, int firstSpan) {
-        /** The part as a whole trace. */
+        /** Returns this fragment as a trace, for the case that the trace has no other fragments. */
         public CountedTrace asWhole() {
             return new WholeTrace(rows, row);
         }
     }
 
-    /** The parent is a position in {@link #calls} plus one, or 0. */
+    /**
+     * Identifies an entry of the tree. {@code parent} is the index of the parent entry in {@code
+     * calls} plus one, or 0 for a root.
+     */
     private record Path(int parent, String service, String name, String peer, String callee) {}
 
     private static final class Node {
@@ -76,7 +85,10 @@ public final class CallTreeBuilder {
                 .forEach(error -> origins.put(SpanRows.shortId(error.spanId()), error));
     }
 
-    /** The trace as a search with details would find it, with its call tree and without spans. */
+    /**
+     * Builds the call tree of a trace, and returns the trace in the form of a search result that
+     * has details but no spans.
+     */
     public static TraceMatch of(TraceId id, CountedTrace trace, List<Fragment> fragments) {
         CallTreeBuilder tree = new CallTreeBuilder(trace);
         fragments.forEach(tree::addNodes);
@@ -115,7 +127,10 @@ public final class CallTreeBuilder {
         }
     }
 
-    /** A span whose parent is missing becomes a child of the root, or a root if there is none. */
+    /**
+     * Attaches each span whose parent is not in its own fragment to that parent. If no fragment has
+     * the parent, the span becomes a child of the root, or a root if the trace has none.
+     */
     private void linkOrphans() {
         nodes.sort(Comparator.comparingLong(node -> node.startNanos));
         Node root = nodes.stream().filter(node -> node.type.isRoot()).findFirst().orElse(null);
@@ -129,7 +144,7 @@ public final class CallTreeBuilder {
         }
         for (Node node : nodes) {
             if (node.missingParent != 0) {
-                // With Zipkin, a client and its server share one id.
+                // In Zipkin's model, a client span and its server span share one span id.
                 Node client = node.type.kind() == SpanKind.SERVER ? clients.get(node.id) : null;
                 Node parent = client != null ? client : byId.get(node.missingParent);
                 isComplete &= parent != null;
@@ -153,7 +168,10 @@ public final class CallTreeBuilder {
         }
     }
 
-    /** Returns whether there was room for the span's entry. */
+    /**
+     * Adds a span to its entry of the tree. Returns false if it needs a new entry and the tree is
+     * full.
+     */
     private boolean add(Node node) {
         SpanType type = node.type;
         int parent = node.parent == null ? 0 : node.parent.entry;
@@ -200,10 +218,14 @@ public final class CallTreeBuilder {
         return true;
     }
 
-    /** The service whose span answers a call; "" if the span is no call, or there is none. */
+    /**
+     * Returns the service that answers a call span; "" if the span is not a call or nothing answers
+     * it.
+     */
     private static String callee(Node node) {
         String service = node.type.service();
-        // Without kinds, a call is a span in the middle of a service that only leads to another.
+        // A span without a kind counts as a call if its parent is in the same service and its only
+        // child is in another service.
         boolean isCall =
                 node.type.isOutgoing()
                         || (node.type.kind() == SpanKind.UNSPECIFIED

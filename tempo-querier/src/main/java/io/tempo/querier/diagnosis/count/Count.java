@@ -6,31 +6,38 @@ import io.tempo.core.index.file.PageOutput;
 import java.io.IOException;
 
 /**
- * A number of requests or calls.
+ * A number of requests or calls, which may be partly estimated.
  *
- * @param estimated the part of the value that is not certain
+ * @param estimated how much of {@code value} is estimated; 0 if the count is exact
  */
 public record Count(double value, double estimated) {
     public static final Count NONE = new Count(0, 0);
 
+    /** Returns a count that is either exact or estimated as a whole. */
     public static Count of(double value, boolean isExact) {
         return new Count(value, isExact ? 0 : value);
     }
 
+    /** Returns the sum of both counts, and of their estimated amounts. */
     public Count plus(Count other) {
         return new Count(value + other.value, estimated + other.estimated);
     }
 
-    /** The same value, as an estimate. */
+    /** Returns a count with the same value that is marked as an estimate. */
     public Count marked() {
         return new Count(value, Math.max(1, estimated));
     }
 
+    /** Returns whether at least half a request of this count is estimated. */
     public boolean isEstimate() {
         return estimated >= 0.5;
     }
 
-    /** The value, without the digits that are less than a hundredth of its estimated part. */
+    /**
+     * Returns the value, rounded so that it does not look more precise than it is. If 100 or more
+     * are estimated, it is rounded at the second digit of the estimated amount: 12,345 becomes
+     * 12,300 if 2,000 of it are estimated.
+     */
     public long rounded() {
         long unit =
                 estimated < 100

@@ -9,10 +9,11 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Adds up the series of the routes in the selected traces. Without a filter these are the series
- * that blocks have stored, which may reach beyond the range; a job must then have a whole block.
+ * A query that adds up the time series of each route over the selected traces. Without a filter it
+ * returns the series that blocks have stored. Those series may extend beyond the time range, and
+ * each job must then cover a whole block.
  *
- * @param stepSeconds a multiple of {@link RouteSeries#STEP_SECONDS}
+ * @param stepSeconds a multiple of {@code RouteSeries.STEP_SECONDS}
  */
 public record CountRoutes(SelectedTraces choice, int stepSeconds) implements RowsQuery {
 

@@ -14,11 +14,12 @@ import java.util.BitSet;
 import java.util.EnumSet;
 
 /**
- * Counts the spans of the selected traces: by operation if the plan has such kinds, and by call if
- * that is asked for. For calls it also fetches the joints of split traces, since a call may have
- * its ends in two parts.
+ * A query that counts the spans of the selected traces: by operation if the plan asks for any kind
+ * of counts, and by call if {@code withCalls} is set. The caller and the callee of a call may be in
+ * different fragments of a split trace. So for calls the query also fetches the boundary spans, at
+ * which fragments connect.
  *
- * @param parents as {@link OrphanSpans#parents}
+ * @param parents see {@link OrphanSpans#parents}
  */
 public record CountSpans(
         SelectedTraces choice, CountPlan plan, boolean withCalls, KeyBloomFilter parents)

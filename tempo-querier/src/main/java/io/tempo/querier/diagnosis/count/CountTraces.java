@@ -14,20 +14,26 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Counts the selected whole traces, their requests and their errors. It also lists the parts of
- * split traces that pass some tests, from which the query-frontend decides on these traces.
+ * A query that counts the selected traces that are not split, with their requests and errors. For
+ * split traces it lists which fragments match which of the {@code tests}, so that the
+ * query-frontend can decide whether the filter selects the joined trace.
  *
- * @param choice its selected split traces are not known yet
+ * @param choice the traces to count; which split traces it selects is not known yet
  * @param tests TraceQL searches; at most 30
- * @param withIds whether the list has the ids of the traces
+ * @param withIds whether the result list includes the trace ids
  */
 public record CountTraces(
         SelectedTraces choice, CountPlan plan, List<String> tests, boolean withIds)
         implements RowsQuery {
-    /** The columns of the list. */
+    /**
+     * The column of the result list that holds the trace key, a hash of the trace id and tenant.
+     */
     public static final int KEY = 0;
 
-    /** A bit for each test that the part passes. */
+    /**
+     * The column of the result list in which bit {@code i} is set if the fragment matches test
+     * {@code i}.
+     */
     public static final int PASSED = 1;
 
     public static final int ID_HIGH = 2;

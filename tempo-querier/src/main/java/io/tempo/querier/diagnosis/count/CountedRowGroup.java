@@ -18,42 +18,62 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One row group, or one piece of the spans in memory, as a question reads it. Methods throw {@link
- * IOException} if its block cannot be read. For one thread.
+ * The data that a {@link RowsQuery} reads: one row group of a block, or one piece of the spans in
+ * memory. It offers the rows of that data, which are summaries of each trace, error and span.
+ * Methods throw {@link IOException} if the block cannot be read. Not thread-safe.
  */
 public interface CountedRowGroup {
-    /** The rows of its traces. */
+    /** Returns one row for each trace of this row group. */
     TraceRows traces() throws IOException;
 
-    /** The rows of those of its traces that have errors, which are quicker to read. */
+    /**
+     * Returns only the rows of the traces that have errors, which is faster than {@link #traces}.
+     */
     TraceRows withErrors() throws IOException;
 
-    /** As {@link RowGroupRows#readSpans}. */
+    /**
+     * Passes the span rows of the given traces to a visitor; see {@link RowGroupRows#readSpans}.
+     */
     void readSpans(BitSet traces, Set<SpanRows.Page> pages, RowGroupRows.SpanVisitor visitor)
             throws IOException;
 
-    /** Adds the {@link RowSums} of its traces; a block's first row group may add those of all. */
+    /**
+     * Adds the stored counts ({@code RowSums}) of this row group to a table. The first row group of
+     * a block may add the counts of the whole block instead.
+     */
     void addSums(CountTable countTable) throws IOException;
 
-    /** Adds the series of its routes; a block's first row group may add those of all. */
+    /**
+     * Adds the time series of this row group's routes to a list. The first row group of a block may
+     * add the series of the whole block instead.
+     */
     void addRoutes(SeriesList routes) throws IOException;
 
-    /** The rows whose part a TraceQL search finds. The result must not be changed. */
+    /**
+     * Returns the numbers of the rows whose spans match a TraceQL search. Callers must not modify
+     * the result.
+     */
     BitSet matching(String query) throws IOException;
 
-    /** The spans of some rows, which ascend, for their ids. */
+    /**
+     * Returns the span data of the given rows, from which ids can be read. The row numbers must
+     * ascend.
+     */
     TraceTable table(int[] rows) throws IOException;
 
-    /** The place of a row among all rows of its block, from 0 to 1. */
+    /** Returns the position of a row among all rows of its block, as a fraction from 0 to 1. */
     double positionOf(int row) throws IOException;
 
-    /** What is added to the hashes of its tenant's traces to get their keys. */
+    /** Returns the tenant's salt. The key of a trace is the hash of its id plus this salt. */
     long salt();
 
-    /** If its rows have yet to be made from spans in memory, that piece; else empty. */
+    /**
+     * Returns the piece of spans in memory if its rows have not been built yet, and otherwise
+     * empty.
+     */
     Optional<LivePiece> unjudged();
 
-    /** The {@link #salt} of a tenant. */
+    /** Returns the {@link #salt} of a tenant. */
     static long saltOf(TenantId tenant) {
         return Hashing.farmHashFingerprint64()
                 .hashString(tenant.value(), StandardCharsets.UTF_8)
@@ -61,8 +81,8 @@ public interface CountedRowGroup {
     }
 
     /**
-     * Whether the ids are spread evenly, so that the first rows are a fair sample. Ids that begin
-     * with a time, or that count up, are not.
+     * Returns whether the trace ids are spread evenly over their range, so that the first rows are
+     * a fair sample. This is false for ids that begin with a timestamp or that count up.
      */
     default boolean hasRandomIds() throws IOException {
         TraceRows rows = traces();

@@ -7,36 +7,52 @@ import io.tempo.core.index.tracerows.TraceRows;
 
 import java.util.List;
 
-/** A trace as pages count it, whether it is whole or was joined from its parts. */
+/**
+ * A trace as the diagnosis counts it. It is either stored in one piece, or was joined from its
+ * fragments (its spans in different blocks or segments). Its top span is its root or, if the root
+ * is missing, the span that stands in for the root.
+ */
 public interface CountedTrace {
-    /** The rows that have its top span. */
+    /** Returns the table of rows that contains the fragment with the trace's top span. */
     TraceRows rows();
 
-    /** The row of the part that has its top span. */
+    /** Returns the number, in {@link #rows}, of the fragment that has the trace's top span. */
     int row();
 
     Outcome outcome();
 
-    /** The spans in which errors began; the cause is the first, if there is one. */
+    /**
+     * Returns the spans in which errors began. If one is the cause of the trace's outcome, it comes
+     * first.
+     */
     List<ErrorRow> errors();
 
-    /** Whether it is {@link io.tempo.core.cause.Background}, and so no request. */
+    /**
+     * Returns whether the trace is background work ({@link io.tempo.core.cause.Background}), which
+     * does not count as a request.
+     */
     boolean isBackground();
 
-    /** Whether the parent of each of its spans is there. */
+    /** Returns whether the trace contains the parent of each of its spans. */
     boolean isComplete();
 
-    /** Whether its outcome and its errors are certainly those that its spans would give. */
+    /**
+     * Returns whether the outcome and the errors are certain. They are a guess if the rows of a
+     * split trace lack details that only its full spans have.
+     */
     boolean isSure();
 
     int spanCount();
 
-    /** The route or operation below a top span whose name is only an HTTP method; or null. */
+    /**
+     * Returns the route or operation that names the request when the top span is named only by an
+     * HTTP method, such as "GET"; otherwise null.
+     */
     default SpanType name() {
         return rows().name(row());
     }
 
-    /** The type of its root; if that is missing, of its top span. */
+    /** Returns the span type of the root, or of the topmost span if the root is missing. */
     default SpanType top() {
         return rows().spanType(rows().top(row()));
     }

@@ -23,40 +23,57 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The errors of some traces by their keys, and these traces by their outcome. Not thread-safe. */
+/**
+ * Counts the errors of a set of traces by error key, and the traces with errors by their outcome.
+ * Not thread-safe.
+ */
 public final class ErrorCounts {
-    /** Further errors are counted without their message, and then without their operation. */
+    /**
+     * Limits the number of distinct errors, and so the memory. Beyond this number, new errors are
+     * counted without their message, and beyond twice as many also without their operation.
+     */
     private static final int MAX_KEYS = 4_000;
 
     private static final int KEY_BYTES = 300;
 
-    /** Groups of a key that was counted so often in a sample are as good as counted. */
+    /**
+     * A sample must contain this many traces with an error before its count replaces an uncertain
+     * one.
+     */
     private static final int ENOUGH_SAMPLED = 30;
 
     private final Map<Key, ErrorTally> tallies = new HashMap<>();
     private final Map<Outcome, Count> totals = new EnumMap<>(Outcome.class);
 
-    /** The errors that calls had only passed on. */
+    /**
+     * For each error key, how often a call with that error only passed on an error of its callee.
+     */
     private final Map<ErrorKey, Double> passedOn = new HashMap<>();
 
-    /** The traces whose errors all lack their callee, by the first of these. */
+    /**
+     * Counts the traces in which every error is a call without a callee span, by the key of the
+     * first error.
+     */
     private final Map<ErrorKey, Double> withoutCallees = new HashMap<>();
 
-    /** The keys without a message of which some trace has several messages. */
+    /** The error keys, without their message, that occur with several messages within one trace. */
     private final Set<ErrorKey> repeated = new HashSet<>();
 
     private long traces;
     private boolean isCut;
 
     /**
-     * Errors that are counted together.
+     * The key under which errors are counted together.
      *
-     * @param lacksCallee whether they are calls without a span below them, so that their error may
-     *     have begun in a span that has not arrived
+     * @param lacksCallee whether the errors are calls without a child span. Such an error may
+     *     really have begun in a span that has not arrived yet
      */
     public record Key(ErrorKey error, boolean lacksCallee) {}
 
-    /** Counts the errors of a trace that a plan covers. A trace counts once for each key. */
+    /**
+     * Counts the errors of a trace that lie in the plan's time range. A trace counts once for each
+     * error key.
+     */
     void add(CountedTrace trace, List<ErrorRow> errors, double stored, CountPlan plan) {
         Set<ErrorKey> seen = errors.size() == 1 ? null : new HashSet<>();
         ErrorRow first = null;
@@ -134,8 +151,9 @@ public final class ErrorCounts {
     }
 
     /**
-     * Replaces the counts that are not certain by those of a sample of the same traces, where that
-     * has enough of them. These counts have every error, but not the other parts of its trace.
+     * Replaces uncertain counts with estimates from a sample of the same traces, where the sample
+     * has enough traces. This object has seen every error, but not the error-free fragments of
+     * split traces, which can change an outcome. The sample has seen all fragments of its traces.
      */
     public void correctBy(ErrorCounts sample) {
         sample.tallies.forEach(
@@ -153,11 +171,15 @@ public final class ErrorCounts {
         }
     }
 
+    /** Returns the tally of each error, as an unmodifiable map. */
     public Map<Key, ErrorTally> tallies() {
         return Collections.unmodifiableMap(tallies);
     }
 
-    /** The traces with errors that have some outcomes. If any is a guess, all counts are marked. */
+    /**
+     * Returns the number of requests with errors whose outcome is one of the wanted ones. The
+     * result is marked as an estimate if the count of any outcome is one.
+     */
     public Count requests(Predicate<Outcome> wanted) {
         Count sum =
                 Maps.filterKeys(totals, wanted::test).values().stream()
@@ -165,37 +187,40 @@ public final class ErrorCounts {
         return totals.values().stream().anyMatch(Count::isEstimate) ? sum.marked() : sum;
     }
 
-    /** The traces with errors that were counted. */
+    /** Returns how many traces with errors were actually read, without weights. */
     public long traces() {
         return traces;
     }
 
-    /** How often calls with a key only passed an error on. */
+    /** Returns how often a call with the given error only passed on an error of its callee. */
     public double passedOn(ErrorKey call) {
         return passedOn.getOrDefault(call, 0.0);
     }
 
-    /** The traces whose errors all lack their callee, and whose first error has a key. */
+    /**
+     * Returns the number of traces whose first error has the given key, and in which every error is
+     * a call without a callee span.
+     */
     public double withoutCallees(ErrorKey first) {
         return withoutCallees.getOrDefault(first, 0.0);
     }
 
-    /** Whether a trace has errors that differ from a key only in their messages. */
+    /** Returns whether some trace has this error several times, with different messages. */
     public boolean hasSeveralMessages(ErrorKey key) {
         return repeated.contains(key.withOtherMessages());
     }
 
-    /** Whether some traces stand for more than themselves. */
+    /** Returns whether some counted traces represent more than one request, because of sampling. */
     public boolean isWeighted() {
         return totals.values().stream().mapToDouble(Count::value).sum() > (double) traces + 0.5;
     }
 
-    /** Whether there were too many different errors to count each by itself. */
+    /** Returns whether there were too many distinct errors, so that some were counted together. */
     public boolean isCut() {
         return isCut;
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return tallies.values().stream().mapToLong(ErrorTally::memoryBytes).sum()
                 + (long) KEY_BYTES * (passedOn.size() + withoutCallees.size() + repeated.size());

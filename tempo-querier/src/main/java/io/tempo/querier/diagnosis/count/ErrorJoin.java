@@ -27,28 +27,38 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Combines the {@link Verdict}s on the parts of one trace. An error that began in a span was only
- * passed on if the spans below it, in another part, hand a failure up to it.
+ * Finds the outcome and the errors of a split trace by combining the {@link Verdict}s of its
+ * fragments (its spans in different blocks or segments).
  *
- * <p>Rows lack most texts and times, so this decides only the plain cases as {@code Cause} would on
- * the spans. In the others, such as a time-out whose callee still ran, it guesses, and says that it
- * is not sure.
+ * <p>For example, one fragment has a failed client span, and another has the failed server span
+ * that answered it. Each fragment by itself reports an error that began in its span. The join finds
+ * that the client only passed on the server's error, and keeps only the server's.
+ *
+ * <p>The index rows lack most texts and times, so only plain cases are decided as {@code Cause}
+ * would decide them from the full spans. In other cases, such as a time-out whose callee was still
+ * running, the join guesses and marks its result as not sure.
  */
 final class ErrorJoin {
-    /** A callee that takes this share of a call that broke off was probably still running. */
+    /**
+     * If a call broke off and its callee took at least this share of the call's duration, the
+     * callee was probably still running.
+     */
     private static final double RUNNING_SHARE = 0.9;
 
     private final List<FragmentJoin.Fragment> fragments;
     private final boolean onlyErrors;
     private final OrphanParents boundarySpans;
 
-    /** The errors of all parts; null for one that has dropped out. */
+    /** The errors of all fragments, in the order of the fragments. */
     private final List<ErrorRow> errors = new ArrayList<>();
 
-    /** The position of the first error of each part, and the end of the last. */
+    /**
+     * For each fragment, the index of its first error in {@code errors}. A last element holds the
+     * total.
+     */
     private final int[] firstError;
 
-    /** From an error to the one that it only passed on. */
+    /** Maps the index of an error that was only passed on to the index of the error below it. */
     private final Map<Integer, Integer> passedOn = new HashMap<>();
 
     private Outcome outcome = Outcome.HANDLED;
@@ -79,9 +89,10 @@ final class ErrorJoin {
                             .orElse(-1);
             isSure = own != Outcome.UNDECIDED || boundarySpans.orphans().isEmpty();
         }
-        // Two roots share an id, or spans were sent twice.
+        // A second root means that two traces share an id, or that spans were sent twice.
         isSure &= fragments.stream().skip(1).noneMatch(fragment -> fragment.top().isRoot());
-        // Siblings share their verdict; the longest one stands for them.
+        // Orphans with the same parent in one fragment share a verdict, so only the longest is
+        // linked.
         Map<List<Integer>, OrphanParents.Orphan> siblings = new LinkedHashMap<>();
         for (OrphanParents.Orphan orphan : boundarySpans.orphans()) {
             siblings.merge(
@@ -101,14 +112,16 @@ final class ErrorJoin {
                 : new JoinedTrace.Judgement(outcome, remaining, isComplete, isSure);
     }
 
-    /** Adds the logged exceptions whose spans are in other parts, the latest first. */
+    /** Adds the logged exceptions whose spans are in other fragments to the remaining errors. */
     private void addLogged(List<ErrorRow> remaining) {
-        // What one part takes as handled may explain or repeat an error of another.
+        // An exception that one fragment regards as handled may explain or repeat an error in
+        // another fragment, so the result is then a guess.
         isSure &=
                 fragments.size() == 1
                         || remaining.size() == 1
                         || remaining.stream().allMatch(error -> error.span().hasError());
-        // The exceptions of failed spans come first, since handled ones may repeat them.
+        // Add the exceptions of failed spans first, since handled exceptions may be duplicates of
+        // them.
         List<OrphanParents.Orphan> logged = new ArrayList<>(boundarySpans.logged());
         logged.sort(
                 Comparator.comparing(
@@ -143,11 +156,12 @@ final class ErrorJoin {
                 type.kind() == SpanKind.PRODUCER && !type.service().equals(span.type().service());
         boolean handsUp = span.reach() == Verdict.Reach.TOP && !isMessage;
         if (above >= 0) {
-            // A producer that has failed may only have passed on the error of its consumer.
+            // A failed producer may only have passed on the error of its consumer, so the result is
+            // a guess.
             isSure &= !isMessage || below < 0;
             linkToOrigin(above, span, handsUp ? below : -1, dropped);
         } else if (handsUp) {
-            // A span that reports success has got over the failure.
+            // A parent that explicitly reports success has recovered from the failure below it.
             isSure &=
                     !type.hasError()
                             && type.reportsSuccess()
@@ -164,7 +178,10 @@ final class ErrorJoin {
         }
     }
 
-    /** The error that began in a span of another part; -1 if none did. */
+    /**
+     * Returns the index of the error that began in the span with the given short id, in any
+     * fragment but {@code ownFragment}; -1 if there is none.
+     */
     private int originAt(int id, int ownFragment) {
         for (int error = 0; error < errors.size(); error++) {
             if ((error < firstError[ownFragment] || error >= firstError[ownFragment + 1])
@@ -176,7 +193,9 @@ final class ErrorJoin {
         return -1;
     }
 
-    /** Takes an orphan whose parent no part has. */
+    /**
+     * Handles an orphan whose parent is in none of the fragments, which makes the trace incomplete.
+     */
     private void addLost(OrphanParents.Orphan orphan, int below) {
         isComplete = false;
         BoundarySpan span = orphan.span();
@@ -186,7 +205,7 @@ final class ErrorJoin {
         }
         isSure &= !onlyErrors;
         if (top.isRoot() && span.reach() != Verdict.Reach.CONSUMER) {
-            // It counts as a child of the root.
+            // The orphan is treated as a child of the root.
             isSure &=
                     !top.hasError()
                             && top.reportsSuccess()
@@ -200,7 +219,13 @@ final class ErrorJoin {
         }
     }
 
-    /** Takes the spans below one in which an error began; {@code below} is what they hand up. */
+    /**
+     * Links an orphan to its parent, which has an error itself, and decides whether the parent only
+     * passed an error on.
+     *
+     * @param above the index of the parent's error
+     * @param below the index of the error that the orphan passes up; -1 if there is none
+     */
     private void linkToOrigin(int above, BoundarySpan span, int below, Set<Integer> dropped) {
         ErrorRow own = errors.get(above).with(Verdict.Trait.LACKS_CALLEE, false);
         errors.set(above, own);
@@ -250,7 +275,10 @@ final class ErrorJoin {
         change(error, fields -> fields.setWaitingFor(name));
     }
 
-    /** Only a root can refuse a request for which it has no route. */
+    /**
+     * Clears the mark "lacks a route" from the errors in an orphan's fragment. Only a root span can
+     * refuse a request for that reason.
+     */
     private void giveRoute(OrphanParents.Orphan orphan) {
         for (int error = firstError[orphan.fragment()];
                 error < firstError[orphan.fragment() + 1];
@@ -269,7 +297,10 @@ final class ErrorJoin {
                 row.with(ErrorType.of(change.apply(row.type().fields().toBuilder()).build())));
     }
 
-    /** Takes the failure of a consumer, which fails a request that has no other cause. */
+    /**
+     * Records a failure that is not passed up to the parent, such as a consumer's. It becomes the
+     * cause if the request has no other.
+     */
     private void addLaterCause(OrphanParents.Orphan orphan, int below) {
         boolean hasRootCause =
                 cause >= 0 && cause < firstError[1] && fragments.getFirst().top().hasError();
@@ -279,7 +310,8 @@ final class ErrorJoin {
     }
 
     /**
-     * Whether several parts have the same consumer, of which a later attempt may have succeeded.
+     * Returns whether the same consumer operation occurs in several fragments. The message may then
+     * have been retried, and a later attempt may have succeeded.
      */
     private boolean repeatsAMessage() {
         Map<List<String>, Integer> fragmentOf = new HashMap<>();
@@ -303,9 +335,10 @@ final class ErrorJoin {
         }
     }
 
-    /** The errors that began where they are, with the cause first. */
+    /** Returns the errors that were not merely passed on, with the cause first. */
     private List<ErrorRow> remaining(Set<Integer> dropped) {
-        // A call that failed beside the blamed one hands its doubt down to where its error began.
+        // If it is uncertain whether a failed call is to blame, the error that the call passed on
+        // is uncertain too.
         for (int steps = 0; steps < Math.min(fragments.size(), passedOn.size()); steps++) {
             passedOn.forEach(
                     (above, below) -> {
@@ -329,7 +362,8 @@ final class ErrorJoin {
                 remaining.add(cause < 0 ? row.with(Verdict.Trait.UNCERTAIN, false) : row);
             }
         }
-        // Only parents that form a cycle leave none.
+        // No error remains only if the parent links form a cycle. Then keep the errors of all
+        // spans.
         return remaining.isEmpty()
                 ? errors.stream().filter(error -> !error.span().isLoggedException()).toList()
                 : remaining;

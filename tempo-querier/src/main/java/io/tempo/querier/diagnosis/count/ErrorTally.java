@@ -18,40 +18,58 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The requests that have one error. Not thread-safe. */
+/**
+ * Collects the figures of one error: the requests that have it, by outcome and by time step, the
+ * values of its fields, and a few examples. Not thread-safe.
+ */
 public final class ErrorTally {
     private static final int MAX_EXAMPLES = 3;
 
-    /** The newest example of so many root operations is kept as well. */
+    /**
+     * Besides the newest examples overall, the newest example is kept for up to this many root
+     * operations.
+     */
     private static final int MAX_ROOT_EXAMPLES = 3;
 
     private static final int FIXED_BYTES = 2500;
     private static final int STEP_BYTES = 80;
 
-    /** SDKs export every five seconds, and collectors add their own delay. */
+    /**
+     * The resolution of {@link #completeBefore}. Finer steps would not help: SDKs export every five
+     * seconds, and collectors add their own delay.
+     */
     private static final int RECENT_STEP_SECONDS = 5;
 
-    /** A field whose values are counted. */
+    /** A property of an error for which the tally counts how often each value occurs. */
     public enum Field {
-        /** The message as it was sent. */
+        /** The error message as it was sent. */
         MESSAGE,
-        /** The service and the operation of the request. */
+        /** The service and the root operation of the request that had the error. */
         ROOT,
-        /** The service and the operation of the span, what it calls, and what it waited for. */
+        /**
+         * The service and the operation of the span with the error, its peer, and the callee that
+         * it waited for.
+         */
         SPAN
     }
 
-    /** One of the errors; its times are unix milliseconds. */
+    /**
+     * One occurrence of the error. {@code startMillis} is in Unix milliseconds, and {@code root} is
+     * the hash of the trace's root operation.
+     */
     public record Example(TraceId trace, long spanId, long startMillis, String message, int root) {}
 
     private final TraceCause fields;
     private final Map<Outcome, Count> outcomes = new EnumMap<>(Outcome.class);
     private final Map<Field, ValueCounts> values = new EnumMap<>(Field.class);
 
-    /** For each step, the requests and the stored traces. */
+    /** For each time step, two sums: the requests (with sampling weights) and the stored traces. */
     private final Map<Integer, double[]> steps = new HashMap<>();
 
-    /** The requests whose trace seems complete, by their second in steps of a few. */
+    /**
+     * Counts the failed calls without a callee span in traces that otherwise seem complete. The key
+     * is the call's end time, in steps of {@link #RECENT_STEP_SECONDS}.
+     */
     private final Map<Integer, double[]> complete = new HashMap<>();
 
     private final List<Example> examples = new ArrayList<>();
@@ -59,18 +77,20 @@ public final class ErrorTally {
     private long firstEndMillis = Long.MAX_VALUE;
     private long lastEndMillis;
 
-    /** An empty tally for errors with the fields of an {@link ErrorType}. */
+    /** Creates an empty tally for errors that have the given fields of an {@code ErrorType}. */
     public ErrorTally(TraceCause fields) {
         this.fields = fields;
         Arrays.stream(Field.values()).forEach(field -> values.put(field, new ValueCounts()));
     }
 
-    /** What the first of the errors has in common with the others. */
+    /**
+     * Returns the fields that describe the error, taken from the first occurrence that was counted.
+     */
     public TraceCause fields() {
         return fields;
     }
 
-    /** Counts an error of a trace that stands for so many stored ones. */
+    /** Counts one error of a trace. The trace represents {@code stored} stored traces. */
     void add(CountedTrace trace, ErrorRow error, double stored, boolean isExact, int step) {
         double weight = stored * error.adjustedCount();
         outcomes.merge(effectOf(error, trace.outcome()), Count.of(weight, isExact), Count::plus);
@@ -103,7 +123,10 @@ public final class ErrorTally {
                         ListMatchingTraces.hashOf(root.service(), root.operation())));
     }
 
-    /** What an error did to a request with an outcome. */
+    /**
+     * Returns the effect of one error on its request. Only the cause gets the blame for a failed
+     * request; the other errors count as handled or undecided.
+     */
     private static Outcome effectOf(ErrorRow error, Outcome outcome) {
         if (error.has(Verdict.Trait.CAUSE)
                 || outcome == Outcome.UNDECIDED
@@ -119,7 +142,10 @@ public final class ErrorTally {
         both[1] += stored;
     }
 
-    /** Keeps the newest examples, and the newest of each of the most recent roots. */
+    /**
+     * Adds an example, and then keeps only the newest examples overall and the newest one of each
+     * recent root operation.
+     */
     private void add(Example example) {
         int position = examples.size();
         while (position > 0 && isNewer(example, examples.get(position - 1))) {
@@ -157,31 +183,40 @@ public final class ErrorTally {
         lastEndMillis = Math.max(lastEndMillis, other.lastEndMillis);
     }
 
-    /** All its requests. */
+    /** Returns the number of requests that have this error, whatever their outcome. */
     public Count requests() {
         return outcomes.values().stream().reduce(Count.NONE, Count::plus);
     }
 
-    /** The requests to which the error did something. */
+    /**
+     * Returns the number of requests on which this error had the given effect, such as failing
+     * them.
+     */
     public Count requests(Outcome effect) {
         return outcomes.getOrDefault(effect, Count.NONE);
     }
 
-    /** The traces that were counted. */
+    /** Returns how many traces with this error were actually read, without weights. */
     public long traces() {
         return traces;
     }
 
+    /** Returns how many requests have each value of a field. */
     public ValueCounts values(Field field) {
         return values.get(field);
     }
 
-    /** The requests in each of so many steps. */
+    /**
+     * Returns the requests with this error in each time step, as an array of {@code count} steps.
+     */
     public double[] requestsBySteps(int count) {
         return bySteps(count, 0);
     }
 
-    /** The stored traces in each of so many steps, without the weights of sampling thresholds. */
+    /**
+     * Returns the stored traces with this error in each of {@code count} time steps. Unlike {@link
+     * #requestsBySteps}, it does not scale up for sampling before storage.
+     */
     public double[] storedBySteps(int count) {
         return bySteps(count, 1);
     }
@@ -192,7 +227,10 @@ public final class ErrorTally {
         return counts;
     }
 
-    /** The calls without a callee that ended before a unix second, in traces that seem complete. */
+    /**
+     * Returns how many of the errors are calls without a callee span that ended before the given
+     * Unix second, in traces that otherwise seem complete.
+     */
     public double completeBefore(long second) {
         return complete.entrySet().stream()
                 .filter(step -> (long) step.getKey() * RECENT_STEP_SECONDS < second)
@@ -200,16 +238,20 @@ public final class ErrorTally {
                 .sum();
     }
 
-    /** The newest examples, the newest first. The first three have no gap between them. */
+    /**
+     * Returns examples, the newest first. The first three are the newest of all; later ones belong
+     * to other root operations.
+     */
     public List<Example> examples() {
         return Collections.unmodifiableList(examples);
     }
 
-    /** When the first span ended, in unix milliseconds. */
+    /** Returns when the earliest span with this error ended, in Unix milliseconds. */
     public long firstEndMillis() {
         return firstEndMillis;
     }
 
+    /** Returns when the latest span with this error ended, in Unix milliseconds. */
     public long lastEndMillis() {
         return lastEndMillis;
     }

@@ -13,14 +13,17 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Reads the ids of a few spans from their blocks. Rows have only short ones.
+ * A query that reads the full ids of a few spans from their blocks, because the index rows hold
+ * only shortened span ids.
  *
- * @param traces the keys of their traces
- * @param spans their {@linkplain OrphanSpans#keyOf keys}
+ * @param traces the keys of the traces that contain the spans
+ * @param spans the {@linkplain OrphanSpans#keyOf keys} of the spans
  */
 public record FindSpanIds(TraceRange extent, HashIndex traces, HashIndex spans)
         implements RowsQuery {
-    /** The columns of the list. */
+    /**
+     * The column of the result list that holds the span's key. The next columns hold its full ids.
+     */
     public static final int KEY = 0;
 
     public static final int ID = 1;

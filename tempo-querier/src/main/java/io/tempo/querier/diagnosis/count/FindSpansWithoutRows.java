@@ -3,10 +3,14 @@ package io.tempo.querier.diagnosis.count;
 import io.tempo.core.counts.CountPlan;
 import io.tempo.core.index.file.PageOutput;
 
-/** Asks for the spans in memory that have no rows yet. It makes none. */
+/**
+ * A query that lists the pieces of spans in memory whose rows (summaries for the diagnosis) have
+ * not been built yet. It does not build them.
+ */
 public record FindSpansWithoutRows() implements RowsQuery {
     /**
-     * The columns of the list: the spans of a piece, and its first arrival in unix milliseconds.
+     * The column of the result list that holds a piece's number of spans. The column {@link
+     * #ARRIVAL} holds when its first span arrived, in Unix milliseconds.
      */
     public static final int SPANS = 0;
 

@@ -11,32 +11,36 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The parts of some traces, put together by their keys. It takes three numbers for a part. Traces
- * are numbered from 0. Immutable.
+ * Groups the fragments of split traces by trace key. A fragment consists of the spans that a trace
+ * has in one block or segment. The join numbers its traces from 0, and needs three ints for each
+ * fragment. Immutable.
  */
 public final class FragmentJoin {
     private final List<SourceRows> sources;
     private final HashIndex keys;
 
-    /** For each trace its last part, and for each part the one before it, or -1. */
+    /**
+     * With {@code fragmentBefore}, a linked list of each trace's fragments: this array has the last
+     * fragment of each trace, and that one has each fragment's predecessor, or -1.
+     */
     private final int[] lastFragment;
 
     private final int[] fragmentBefore;
 
-    /** For each part, its source and its row there. */
+    /** For each fragment, the index of its source. {@code rowOf} has its row in that source. */
     private final int[] sourceOf;
 
     private final int[] rowOf;
 
     /**
-     * The parts that one job has found.
+     * The fragments that one job has found.
      *
-     * @param source the {@code PlaceShare.key} of the job's place
-     * @param salt as {@link CountedRowGroup#salt}
+     * @param source the key of the block, segment or partition that the job read
+     * @param salt see {@link CountedRowGroup#salt}
      */
     public record SourceRows(Object source, long salt, TraceRows rows) {}
 
-    /** A part of a trace. */
+    /** One fragment of a trace, given as a row of a source. */
     public record Fragment(SourceRows source, int row) {
         TraceRows rows() {
             return source.rows;
@@ -51,7 +55,7 @@ public final class FragmentJoin {
         }
     }
 
-    /** Joins the parts of some sources. */
+    /** Groups the fragments of the given sources by trace. */
     public FragmentJoin(List<SourceRows> sources) {
         this.sources = List.copyOf(sources);
         int fragments = sources.stream().mapToInt(source -> source.rows.size()).sum();
@@ -75,21 +79,22 @@ public final class FragmentJoin {
         lastFragment = Arrays.copyOf(last, keys.size());
     }
 
-    /** The number of traces. */
+    /** Returns the number of traces. */
     public int size() {
         return keys.size();
     }
 
+    /** Returns the key of the trace with the given number. */
     public long key(int trace) {
         return keys.hash(trace);
     }
 
-    /** The number of the trace with a key; -1 if it has no part here. */
+    /** Returns the number of the trace with the given key; -1 if the join has no fragment of it. */
     public int find(long key) {
         return keys.find(key);
     }
 
-    /** The traces of which a part has errors. */
+    /** Returns the numbers of the traces that have an error in any fragment. */
     public BitSet withErrors() {
         BitSet traces = new BitSet();
         for (SourceRows source : sources) {
@@ -102,12 +107,12 @@ public final class FragmentJoin {
         return traces;
     }
 
-    /** Whether a trace has more than one part. */
+    /** Returns whether a trace has more than one fragment. */
     public boolean isSplit(int trace) {
         return fragmentBefore[lastFragment[trace]] >= 0;
     }
 
-    /** The parts of a trace; the one with its top span is the first. */
+    /** Returns the fragments of a trace. The fragment with the trace's top span comes first. */
     public List<Fragment> fragments(int trace) {
         List<Fragment> fragments = new ArrayList<>(2);
         for (int fragment = lastFragment[trace];
@@ -124,8 +129,9 @@ public final class FragmentJoin {
     }
 
     /**
-     * A root is above all other spans, and a logged exception below them. Of two orphans, the
-     * earlier one is above, or else the longer.
+     * Returns whether {@code one} is more likely than {@code other} to hold the top of the trace. A
+     * fragment with the root ranks highest, and one with only logged exceptions lowest. Otherwise
+     * the earlier fragment wins, then one that is not a consumer, then the longer.
      */
     private static boolean isAbove(Fragment one, Fragment other) {
         if (one.isOnlyLogged() != other.isOnlyLogged()) {
@@ -142,7 +148,7 @@ public final class FragmentJoin {
         return earlier != 0 ? earlier > 0 : one.rows().bin(one.row) > other.rows().bin(other.row);
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return keys.memoryBytes()
                 + (long) Integer.BYTES * (lastFragment.length + 3L * fragmentBefore.length)

@@ -8,13 +8,17 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * Counts of {@link Durations} buckets. A few values are listed, since a large system has tens of
- * thousands of rare calls; many are counted in an array. Not thread-safe.
+ * A histogram over the buckets of {@link Durations}. It starts as a short list of values, because a
+ * large system has tens of thousands of rare calls with a histogram each. It switches to an array
+ * of counts when the list grows long. Not thread-safe.
  */
 public final class Histogram {
     private static final int MAX_LISTED = 1024;
 
-    /** A bucket in the upper half, and its count in the lower; null once they are in the array. */
+    /**
+     * Each element has a bucket in its upper 32 bits and a count in its lower 32 bits. Null after
+     * the switch to {@code counts}.
+     */
     private long[] listed = new long[2];
 
     private int size;
@@ -22,11 +26,15 @@ public final class Histogram {
     private int firstBucket;
     private long total;
 
-    /** Takes the count of a bucket; a bucket may come several times. */
+    /**
+     * Receives a count for a bucket. The same bucket may be visited several times, and its counts
+     * add up.
+     */
     public interface Visitor {
         void accept(int bucket, long count);
     }
 
+    /** Returns the sum of the counts of all buckets. */
     public long total() {
         return total;
     }
@@ -46,7 +54,8 @@ public final class Histogram {
     }
 
     /**
-     * Moves the counts to an array that also has a bucket, with a doubling of room at both ends.
+     * Moves the counts to an array that also covers {@code bucket}, with 128 spare buckets at both
+     * ends.
      */
     private void widen(int bucket) {
         int[] range = {bucket, bucket};
@@ -63,7 +72,7 @@ public final class Histogram {
         listed = null;
     }
 
-    /** Visits the counts that are not zero, in any order. */
+    /** Passes each bucket that is not empty to the visitor, with its count, in any order. */
     public void forEach(Visitor visitor) {
         for (int i = 0; counts == null && i < size; i++) {
             visitor.accept((int) (listed[i] >>> Integer.SIZE), listed[i] & Integer.MAX_VALUE);

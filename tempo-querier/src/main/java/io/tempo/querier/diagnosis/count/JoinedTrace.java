@@ -21,33 +21,40 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A trace that was put together from the rows of its parts.
+ * A trace that was put together from the index rows of its fragments (its spans in different blocks
+ * or segments).
  *
- * @param fragments the one with the top span is the first
+ * @param fragments the fragment with the top span comes first
  */
 public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judgement)
         implements CountedTrace {
     /**
-     * What became of the errors of a trace; the fields are as in {@link CountedTrace}.
+     * The outcome and the errors of a joined trace. The fields mean the same as the methods of
+     * {@link CountedTrace}.
      *
-     * @param outcome as a request
+     * @param outcome the outcome if the trace is regarded as a request, even if it is background
+     *     work
      */
     public record Judgement(
             Outcome outcome, List<ErrorRow> errors, boolean isComplete, boolean isSure) {
-        /** Of a trace without errors. */
+        /** The result for a trace without errors. */
         public static final Judgement NO_ERRORS =
                 new Judgement(Outcome.NO_ERRORS, List.of(), true, true);
 
         /**
-         * Judges the parts of a trace with errors, which {@link ReadFragments} has fetched.
+         * Finds the outcome of a trace with errors from the fragments that {@link ReadFragments}
+         * has fetched.
          *
-         * @param onlyErrors whether the parts without errors were left out
+         * @param onlyErrors whether the fragments without errors were left out
          */
         public static Judgement of(List<FragmentJoin.Fragment> fragments, boolean onlyErrors) {
             return new ErrorJoin(fragments, onlyErrors).judge();
         }
 
-        /** The same trace, as a search with {@link DetailsHint#ERRORS} has judged its spans. */
+        /**
+         * Returns a certain result to replace this guess, from the details that a search with
+         * {@code DetailsHint.ERRORS} has computed from the trace's full spans.
+         */
         public Judgement by(TraceId id, TraceDetails details) {
             return new Judgement(
                     details.outcome(),
@@ -96,7 +103,10 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         return judgement.errors;
     }
 
-    /** The other parts of a lone call can only be calls of the same service. */
+    /**
+     * A split trace is background work only if its top fragment is, and all its other fragments
+     * begin with client spans of the same service.
+     */
     @Override
     public boolean isBackground() {
         return rows().isBackground(row())
@@ -130,8 +140,9 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     }
 
     /**
-     * The route of a proxy's request may be the top span of another part; the longest is the
-     * nearest.
+     * A proxy may name its span only by the HTTP method, while the span with the route is in
+     * another fragment. The name then comes from the fragment that is probably nearest to the top:
+     * the longest one, preferring those that begin with a server span.
      */
     @Override
     public SpanType name() {
@@ -159,17 +170,22 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
                 .orElse(0);
     }
 
-    /** Whether any of its parts reaches into the range of an extent. */
+    /** Returns whether any fragment of this trace overlaps the time range. */
     public boolean isIn(TraceRange extent) {
         return fragments.stream().anyMatch(fragment -> extent.has(fragment.rows(), fragment.row()));
     }
 
-    /** The keys of the places that have its parts. */
+    /**
+     * Returns the keys of the sources (blocks, segments or partitions) that hold fragments of this
+     * trace.
+     */
     public List<Object> sources() {
         return fragments.stream().map(fragment -> fragment.source().source()).distinct().toList();
     }
 
-    /** The errors of its parts, also those that the join has found to be passed on. */
+    /**
+     * Returns the errors of all fragments, including those that the join dropped as only passed on.
+     */
     public Stream<ErrorRow> errorsOfFragments() {
         return fragments.stream()
                 .flatMap(fragment -> fragment.rows().errors(fragment.row()).stream());

@@ -8,18 +8,18 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * A Bloom filter of 64-bit keys that reads one word for a key, and so stays in the processor's
- * cache. It takes about one absent key in 200 for present. Thread-safe once it is filled.
+ * A Bloom filter of 64-bit keys. All bits of a key are in one word, so a lookup touches a single
+ * cache line. The false positive rate is about 1 in 200. Thread-safe once it is filled.
  */
 public final class KeyBloomFilter {
-    /** Has no key. */
+    /** A filter that contains no key. */
     public static final KeyBloomFilter NONE = new KeyBloomFilter(0);
 
     private static final int KEYS_PER_WORD = 3;
 
     private final long[] words;
 
-    /** An empty filter for so many keys. */
+    /** Creates an empty filter that is sized for the given number of keys. */
     public KeyBloomFilter(int keys) {
         this(new long[Math.ceilDiv(keys, KEYS_PER_WORD)]);
     }
@@ -38,6 +38,7 @@ public final class KeyBloomFilter {
         return words.length > 0 && (words[wordOf(hash)] & bitsOf(hash)) == bitsOf(hash);
     }
 
+    /** Returns whether the filter was sized for no keys, and so contains none. */
     public boolean isEmpty() {
         return words.length == 0;
     }

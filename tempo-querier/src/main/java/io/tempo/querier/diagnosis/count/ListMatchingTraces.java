@@ -21,50 +21,61 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * Lists the first selected traces that pass a test, whose attributes a search will then read. If
- * ids are random, they lie side by side in their block, and so on few pages of its columns.
+ * A query that lists a sample of the selected traces that pass a {@link Test}, so that a search can
+ * then read their attributes. If trace ids are random, it takes the first such traces of each row
+ * group. These are neighbours in the block, so their attributes lie on few Parquet pages.
  *
- * @param wanted the hashes that pass the test
- * @param excluded the {@linkplain #hashOf(ErrorKey) hashes} of errors that a part must not have
- * @param limit the most traces of each row group
+ * @param wanted the hashes that the test looks for
+ * @param excluded the {@linkplain #hashOf(ErrorKey) hashes} of errors that a listed fragment must
+ *     not have
+ * @param limit the most traces to list from each row group
  */
 public record ListMatchingTraces(
         SelectedTraces choice, Test test, HashIndex wanted, HashIndex excluded, int limit)
         implements RowsQuery {
-    /** The columns of the list. */
+    /** The column of the result list that holds the trace key. The next two hold the trace id. */
     public static final int KEY = 0;
 
     public static final int ID_HIGH = 1;
     public static final int ID_LOW = 2;
 
-    /** The bits of a random number from 0 to 1; a row group lists those with the lowest. */
+    /**
+     * The column with the trace's sampling hash: a pseudo-random number from 0 to 1, as the bits of
+     * a double. A row group lists the traces with the lowest values.
+     */
     public static final int SAMPLING_HASH = 3;
 
     public static final int ROW = 4;
 
-    /** The bits of the adjusted count of its errors, or else of its top span. */
+    /**
+     * The column with the sampling weight of the trace's first error, or else of its top span, as
+     * the bits of a double.
+     */
     public static final int ADJUSTED_COUNT = 5;
 
-    /** What a part must have. */
+    /** What a trace, or a fragment of one, must contain to be listed. */
     public enum Test {
-        /** A span of an operation, by {@link ListMatchingTraces#hashOf(String, String)}. */
+        /**
+         * A span of a wanted operation, hashed by {@link ListMatchingTraces#hashOf(String,
+         * String)}.
+         */
         OPERATION,
-        /** A span of an operation that has an error. */
+        /** A span that belongs to a wanted operation and has an error. */
         FAILED_OPERATION,
-        /** A span of a service, as an operation without a name. */
+        /** A span of a wanted service, which is hashed like an operation with an empty name. */
         SERVICE,
-        /** An error, by {@link ListMatchingTraces#hashOf(ErrorKey)}. */
+        /** A wanted error, hashed by {@link ListMatchingTraces#hashOf(ErrorKey)}. */
         ERROR,
-        /** The key of a trace. The list then has no ids. */
+        /** A wanted trace key. With this test, the result list has no trace ids. */
         KEY
     }
 
-    /** The hash of an operation of a service, by the full name of that. */
+    /** Returns the hash of an operation. {@code service} is the full name of its service. */
     public static int hashOf(String service, String operation) {
         return 1_000_003 * service.hashCode() + operation.hashCode();
     }
 
-    /** The hash of an error. */
+    /** Returns a hash of all fields of an error key. */
     public static int hashOf(ErrorKey key) {
         return Objects.hash(
                 hashOf(key.service(), key.operation()),
@@ -89,7 +100,8 @@ public record ListMatchingTraces(
                 traces.size() >= SampleCallTrees.LEAST_SORTED_ROWS && source.hasRandomIds();
         int end = open.length();
         BitSet found = new BitSet();
-        // The first rows often suffice, and the spans of the others are then never read.
+        // Test the rows in growing batches. The first batch often has enough matches, and the spans
+        // of later rows are then never read.
         for (int from = 0, to; from < end && found.cardinality() < limit; from = to) {
             to = areRandom ? (int) Math.min(end, 4L * (from + limit)) : end;
             BitSet some = open.get(0, to);
@@ -165,7 +177,10 @@ public record ListMatchingTraces(
                 : hasAny(traces.errors(row), wanted);
     }
 
-    /** Whether any of some errors has one of some {@linkplain #hashOf(ErrorKey) hashes}. */
+    /**
+     * Returns whether the {@linkplain #hashOf(ErrorKey) hash} of any of the errors is in {@code
+     * hashes}.
+     */
     public static boolean hasAny(List<ErrorRow> errors, HashIndex hashes) {
         return !errors.isEmpty()
                 && errors.stream().anyMatch(error -> hashes.find(hashOf(error.type().key())) >= 0);

@@ -9,22 +9,27 @@ import java.io.IOException;
 import java.util.function.IntPredicate;
 
 /**
- * Lists the spans whose parent is missing in their part. Each split trace has one.
+ * A query that lists the orphans: spans whose parent is not in the same block or segment. It finds
+ * the traces that may be split, since each split trace has an orphan.
  *
- * @param withRoots whether it also lists each root, without a parent, to find those that repeat
+ * @param withRoots whether to list root spans too, with a parent id of 0, so that duplicates can be
+ *     detected
  */
 public record ListOrphans(TraceRange extent, boolean withRoots) implements RowsQuery {
-    // The columns of the list.
+    // The columns of the result list.
     static final int KEY = 0;
     static final int PARENT_ID = 1;
 
-    /** Of a server span its own id, which a Zipkin client shares; else 0. */
+    /**
+     * The column with the id of a server span, which in Zipkin's model its client span shares; 0
+     * for other spans.
+     */
     static final int SHARED_ID = 2;
 
     static final int HAS_ERRORS = 3;
     static final int HAS_RANDOM_ID = 4;
 
-    /** The id of an orphan, if roots are listed too; else 0. */
+    /** The column with the orphan's own id if roots are listed too, and otherwise 0. */
     static final int ID = 5;
 
     @Override

@@ -19,21 +19,29 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Lists the selected traces in which a request to a route was slow. The answer has the row of each
- * such trace in its parts, and what was slowest in the same row of its list.
+ * A query that lists the selected traces in which a request to a route was slow. For each such
+ * trace, {@link RowsResult#fragments} has the trace's row, and the row with the same number in
+ * {@link RowsResult#list} describes its slowest request.
  *
- * @param slowBuckets by {@linkplain SeriesKey#pooled pooled} series, the first bucket that is slow
+ * @param slowBuckets for each {@linkplain SeriesKey#pooled pooled} series, the lowest bucket that
+ *     counts as slow
  */
 public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> slowBuckets)
         implements RowsQuery {
 
-    /** The column with the second at which the request counts. */
+    /** The column with the Unix second at which the slow request is counted. */
     public static final int SECOND = 0;
 
-    /** The column with the time that it spent in its series. */
+    /**
+     * The column with the microseconds that the request spent in the slow series, such as in one
+     * dependency.
+     */
     public static final int MICROS = 1;
 
-    /** The columns that describe the span which took most of that time. */
+    /**
+     * The column with the short id of the span that contributed most to {@link #MICROS}. The next
+     * columns hold its type and duration.
+     */
     public static final int SPAN_ID = 2;
 
     public static final int SPAN_TYPE = 3;
@@ -58,7 +66,7 @@ public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> sl
         private final RouteWalk walk;
         private final List<Integer> buckets = new ArrayList<>();
 
-        /** By span type, whether its service has a slow series; null until that is asked. */
+        /** For each span type, whether its service has a slow series; null until first needed. */
         private final Boolean[] isSuspect;
 
         private final Set<String> services =

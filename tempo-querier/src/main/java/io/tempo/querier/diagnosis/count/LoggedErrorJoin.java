@@ -12,19 +12,21 @@ import io.tempo.core.traceql.SpanKind;
 import java.util.List;
 
 /**
- * Guesses what a logged exception adds to the errors of a trace, if its span is in another part.
- * Rows cannot tell for sure, so the guess is used only where too many traces would have to be read.
+ * Guesses how a logged exception changes the errors of a split trace, when the span that logged it
+ * is in another fragment. The index rows cannot tell for certain, so the guess is used only when
+ * there are too many such traces to read their spans.
  */
 final class LoggedErrorJoin {
 
     private LoggedErrorJoin() {}
 
     /**
-     * Gives the exception to the error that it explains, or else adds it as a handled one.
+     * Attaches a logged exception to the error that it explains, or else adds it to {@code errors}
+     * as a handled error.
      *
-     * @param spanId the short id of the span in which it was logged
+     * @param spanId the short id of the span in which the exception was logged
      * @param span the type of that span; null if it is not known
-     * @return whether the trace has that span
+     * @return whether the trace contains that span
      */
     static boolean add(ErrorRow logged, int spanId, SpanType span, List<ErrorRow> errors) {
         for (int i = 0; i < errors.size(); i++) {
@@ -41,7 +43,8 @@ final class LoggedErrorJoin {
                 return true;
             }
         }
-        // In a request that failed, an inner span has mostly logged the error that it passes on.
+        // In a failed request, an internal span has usually just logged the error that it passes
+        // on, so its exception is not added.
         if (span != null
                 && !span.hasError()
                 && (span.kind() != SpanKind.INTERNAL
@@ -58,7 +61,10 @@ final class LoggedErrorJoin {
                 && logged.message().contains(error.message());
     }
 
-    /** Rows lack the id of the span, so the error has that of the exception. */
+    /**
+     * Returns a handled error for an exception that was logged in a span. The rows lack the span's
+     * full id, so the error gets the id of the exception.
+     */
     private static ErrorRow handledIn(SpanType span, ErrorRow logged) {
         TraceCause fields =
                 TraceCause.newBuilder()

@@ -9,9 +9,12 @@ import io.tempo.core.traceql.SpanKind;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the parents of the orphans of one trace among the joints of its other parts. */
+/**
+ * Finds the parents of the orphans of one split trace. An orphan is a span whose parent is not in
+ * its own fragment. The parent is looked up among the boundary spans of the other fragments.
+ */
 final class OrphanParents {
-    /** Up to so many joints are searched one by one. */
+    /** Up to this many candidate parents are searched linearly; more are indexed by id. */
     private static final int FEW = 16;
 
     private final List<Orphan> orphans = new ArrayList<>();
@@ -19,7 +22,10 @@ final class OrphanParents {
     private final List<Orphan> parents = new ArrayList<>();
     private final ListMultimap<Integer, Orphan> byId;
 
-    /** A joint, and the position of its part among those of the trace. */
+    /**
+     * A boundary span (an orphan or a candidate parent), with the index of its fragment in the
+     * trace.
+     */
     record Orphan(int fragment, BoundarySpan span) {}
 
     OrphanParents(List<FragmentJoin.Fragment> fragments) {
@@ -37,20 +43,25 @@ final class OrphanParents {
         return orphans;
     }
 
-    /** The logged exceptions whose span is not in their part. They are not among the orphans. */
+    /**
+     * Returns the logged exceptions whose span is not in their own fragment. {@link #orphans} does
+     * not include them.
+     */
     List<Orphan> logged() {
         return logged;
     }
 
-    /** The spans that may be parents; of a trace with errors, also its consumers. */
+    /**
+     * Returns the candidate parents. For a trace with errors, the list also has its consumer spans.
+     */
     List<Orphan> spans() {
         return parents;
     }
 
-    /** The parent of an orphan; null if no other part has it. */
+    /** Returns the parent of an orphan; null if no other fragment has it. */
     BoundarySpan parentOf(Orphan orphan) {
         boolean isServer = orphan.span.type().kind() == SpanKind.SERVER;
-        // With Zipkin, a client and its server share one id.
+        // In Zipkin's model, a client span and its server span share one span id.
         BoundarySpan client = isServer ? find(orphan, orphan.span.id(), SpanKind.CLIENT) : null;
         if (client != null && client.type().kind() == SpanKind.CLIENT) {
             return client;

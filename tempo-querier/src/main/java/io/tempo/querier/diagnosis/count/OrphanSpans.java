@@ -7,14 +7,16 @@ import io.tempo.core.search.TraceOrder;
 import java.util.List;
 
 /**
- * What the answers to {@link ListOrphans} tell about the traces that may be split.
+ * Summarizes the results of {@link ListOrphans} as Bloom filters that identify the traces that may
+ * be split. An orphan is a span whose parent is not in the same block or segment.
  *
- * @param traces has their keys
- * @param withErrors has the keys of those that have errors in a part with an orphan
- * @param parents has the {@link #keyOf key} of each span that an orphan may have as its parent
- * @param haveRandomIds whether nearly all come from blocks with {@link
- *     CountedRowGroup#hasRandomIds}
- * @param repeats the roots and the orphans that another place has too, if roots were listed
+ * @param traces the keys of the traces that have an orphan
+ * @param withErrors the keys of the traces that have an error in a fragment with an orphan
+ * @param parents the {@link #keyOf key} of each span that may be the parent of an orphan
+ * @param haveRandomIds whether nearly all orphans come from blocks with {@linkplain
+ *     CountedRowGroup#hasRandomIds random trace ids}
+ * @param repeats how many roots and orphans are duplicates of ones listed before; 0 unless roots
+ *     were listed
  */
 public record OrphanSpans(
         KeyBloomFilter traces,
@@ -22,7 +24,7 @@ public record OrphanSpans(
         KeyBloomFilter parents,
         boolean haveRandomIds,
         int repeats) {
-    /** Combines the lists of all jobs. */
+    /** Builds the Bloom filters from the result lists of all {@link ListOrphans} jobs. */
     public static OrphanSpans of(List<PackedColumns> lists) {
         int all = 0;
         int failing = 0;
@@ -74,12 +76,12 @@ public record OrphanSpans(
         }
     }
 
-    /** The key of a span, from that of its trace and its short id. */
+    /** Returns the key of a span, computed from the key of its trace and the short span id. */
     public static long keyOf(long trace, int span) {
         return trace + TraceOrder.mix(span);
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return traces.memoryBytes() + withErrors.memoryBytes() + parents.memoryBytes();
     }

@@ -11,12 +11,13 @@ import java.util.BitSet;
 import java.util.EnumSet;
 
 /**
- * Fetches the rows of the parts of the traces that may be split. The outcome of a trace with errors
- * depends on the spans at which its parts meet, and on its consumers, so these come as joints.
+ * A query that fetches the rows of all fragments of the traces that may be split. The outcome of a
+ * trace with errors depends on the spans at which its fragments connect, and on its consumer spans.
+ * For such traces, the query returns these spans too, as boundary spans.
  *
- * @param split as {@link OrphanSpans#traces}
- * @param withErrors as {@link OrphanSpans#withErrors}
- * @param parents as {@link OrphanSpans#parents}
+ * @param split see {@link OrphanSpans#traces}
+ * @param withErrors see {@link OrphanSpans#withErrors}
+ * @param parents see {@link OrphanSpans#parents}
  */
 public record ReadFragments(
         TraceRange extent, KeyBloomFilter split, KeyBloomFilter withErrors, KeyBloomFilter parents)

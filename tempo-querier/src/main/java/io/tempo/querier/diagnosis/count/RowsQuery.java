@@ -7,7 +7,10 @@ import io.tempo.core.index.tracerows.HashIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A question about rows. Immutable; shared by all jobs that answer it. */
+/**
+ * A query over rows, which are the per-trace, per-error and per-span summaries in a block's index.
+ * Immutable, and shared by all jobs that run it.
+ */
 public sealed interface RowsQuery
         permits FindSpansWithoutRows,
                 ListOrphans,
@@ -20,16 +23,16 @@ public sealed interface RowsQuery
                 SampleCallTrees,
                 ListMatchingTraces,
                 FindSpanIds {
-    /** The traces that it is about. */
+    /** Returns the time range and the share of the traces that this query reads. */
     TraceRange extent();
 
-    /** Adds what one row group has to the answer of a job. */
+    /** Runs this query on one row group, and adds the findings to the job's result. */
     void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException;
 
-    /** Writes its fields, for {@link #toBytes}. */
+    /** Writes the fields of this query, for {@link #toBytes}. */
     void write(PageOutput out);
 
-    /** The question as it is sent to another process. */
+    /** Serializes this query, to send it to another process. */
     default byte[] toBytes() {
         PageOutput out = new PageOutput();
         out.writeText(getClass().getSimpleName());
@@ -40,7 +43,7 @@ public sealed interface RowsQuery
     /**
      * Reads what {@link #toBytes} wrote.
      *
-     * @throws IOException if the bytes are no question
+     * @throws IOException if the bytes are not a valid query
      */
     static RowsQuery fromBytes(ByteBuffer bytes) throws IOException {
         PageInput in = new PageInput(bytes);

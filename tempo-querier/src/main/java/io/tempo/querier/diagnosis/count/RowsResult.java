@@ -14,12 +14,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * What a job has found in rows. Each question fills some of the fields, and leaves the others
- * empty. It must not be changed.
+ * The result of one job of a {@link RowsQuery}. Each kind of query fills some of the fields and
+ * leaves the others empty. Callers must not modify the fields.
  *
- * @param fragments the rows of some traces or of their parts
- * @param spans the spans of all of {@code fragments}, in their order
- * @param list numbers whose columns the question defines
+ * @param fragments the rows of traces, or of fragments of split traces
+ * @param spans the span rows of all {@code fragments}, in the same order
+ * @param list a table of numbers whose columns the query defines
  */
 public record RowsResult(
         CountTable countTable,
@@ -32,7 +32,7 @@ public record RowsResult(
         PackedColumns list) {
     private static final int LIST_COLUMNS = 6;
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return countTable.memoryBytes()
                 + errors.memoryBytes()
@@ -44,7 +44,7 @@ public record RowsResult(
                 + list.memoryBytes();
     }
 
-    /** The answer as it is sent to another process. */
+    /** Serializes this result, to send it to another process. */
     public byte[] toBytes() {
         PageOutput out = new PageOutput();
         out.writeBytes(countTable.toBytes());
@@ -61,7 +61,7 @@ public record RowsResult(
     /**
      * Reads what {@link #toBytes} wrote.
      *
-     * @throws IOException if the bytes are no answer
+     * @throws IOException if the bytes are not a valid result
      */
     public static RowsResult fromBytes(ByteBuffer bytes) throws IOException {
         PageInput in = new PageInput(bytes);
@@ -80,7 +80,7 @@ public record RowsResult(
         return CountTable.fromBytes(in.readSlice());
     }
 
-    /** An answer in the making. Not thread-safe. */
+    /** Collects the result of a job while it reads its row groups. Not thread-safe. */
     public static final class Builder {
         final ErrorCounts errors = new ErrorCounts();
         final CallCounts calls = new CallCounts();
@@ -91,7 +91,7 @@ public record RowsResult(
         private CountTable countTable = new CountTable(CountPlan.ofAllTimes());
         private SeriesList routes = new SeriesList(RouteSeries.STEP_SECONDS, RouteSeries.MAX_CELLS);
 
-        /** The series of the answer; all calls give the same step. */
+        /** Returns the list to which route series are added. Every call must pass the same step. */
         SeriesList routes(int stepSeconds) {
             routes =
                     routes.stepSeconds() == stepSeconds
@@ -100,13 +100,13 @@ public record RowsResult(
             return routes;
         }
 
-        /** The census of the answer; all calls give the same plan. */
+        /** Returns the table to which counts are added. Every call must pass the same plan. */
         CountTable countTable(CountPlan plan) {
             countTable = countTable.plan().equals(plan) ? countTable : new CountTable(plan);
             return countTable;
         }
 
-        /** Heap bytes, about. */
+        /** Returns the approximate heap size in bytes. */
         public long memoryBytes() {
             return countTable.memoryBytes()
                     + errors.memoryBytes()
@@ -118,7 +118,7 @@ public record RowsResult(
                     + list.memoryBytes();
         }
 
-        /** The answer; nothing may be added afterwards. */
+        /** Returns the result. Nothing may be added to this builder afterwards. */
         public RowsResult build() {
             return new RowsResult(
                     countTable,

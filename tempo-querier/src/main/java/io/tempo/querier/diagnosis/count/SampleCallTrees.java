@@ -15,19 +15,27 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Draws a sample of the selected whole traces, and fetches the rows of their spans. If ids are
- * random, the traces with the lowest ones are drawn, which lie side by side.
+ * A query that samples the selected traces and fetches their span rows, from which call trees are
+ * built. If trace ids are random, it takes the traces with the lowest ids, which are neighbours in
+ * a block and so are cheap to read.
  *
- * @param split the keys of the split traces that the query-frontend has drawn
+ * @param split the keys of the split traces to fetch. The query-frontend samples these; jobs sample
+ *     only traces that are not split
  */
 public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIndex split)
         implements RowsQuery {
-    /** The columns of the list, which has a row for each part of the answer. */
+    /**
+     * The column of the result list with the upper half of the trace id. The list has one row for
+     * each fragment in the result.
+     */
     public static final int ID_HIGH = 0;
 
     public static final int ID_LOW = 1;
 
-    /** With fewer rows, ids cannot be told to be random, and all spans lie on a few pages. */
+    /**
+     * A row group needs this many rows to be sampled by lowest id. With fewer, the ids cannot be
+     * tested for randomness, and all spans lie on a few pages anyway.
+     */
     static final int LEAST_SORTED_ROWS = 256;
 
     @Override
@@ -35,7 +43,10 @@ public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIn
         return choice.extent();
     }
 
-    /** The random number from 0 to 1 by which a trace of an extent is drawn. */
+    /**
+     * Returns the sampling hash of a trace: a pseudo-random number from 0 to 1. A trace is sampled
+     * if this number is below the sampling rate.
+     */
     public static double samplingHashOf(long hash, boolean hasRandomId, TraceRange extent) {
         return hasRandomId
                 ? TraceRows.shareOf(hash) / extent.share()

@@ -8,18 +8,25 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The share of each {@linkplain StratumSizes stratum} that a sample draws. The strata that are not
- * listed form two pools, one with errors and one without.
+ * The sampling rate of each {@linkplain StratumSizes stratum}, which is a group of traces with the
+ * same first error or root operation. Strata without a rate of their own form two pools: one with
+ * errors and one without.
  *
- * @param byStratum has the listed strata and both pools
+ * @param byStratum the rates of the listed strata and of both pools
  */
 public record SamplingRates(Map<Long, Double> byStratum) {
-    /** The pools. No stratum has such a number, since these are hashes of 32 bits. */
+    /**
+     * The id of the pool of unlisted strata without errors. It cannot collide with the id of a
+     * stratum, which is a 32-bit hash shifted by one bit.
+     */
     public static final long OTHER_ROOTS = 1L << 40;
 
     public static final long OTHER_ERRORS = OTHER_ROOTS | 1;
 
-    /** The stratum itself if it is listed; else its pool. */
+    /**
+     * Returns the id under which a stratum is sampled: its own if it has a rate, and otherwise its
+     * pool's.
+     */
     public long drawnAs(long stratum) {
         if (byStratum.containsKey(stratum)) {
             return stratum;
@@ -27,7 +34,10 @@ public record SamplingRates(Map<Long, Double> byStratum) {
         return StratumSizes.hasErrors(stratum) ? OTHER_ERRORS : OTHER_ROOTS;
     }
 
-    /** Whether a trace is drawn that has a lot, which is a random number from 0 to 1. */
+    /**
+     * Returns whether a trace is sampled: its sampling hash, from 0 to 1, must be below the rate of
+     * its stratum.
+     */
     public boolean draws(CountedTrace trace, double samplingHash) {
         return samplingHash
                 < byStratum.get(drawnAs(StratumSizes.stratumOf(trace.top(), trace.errors())));

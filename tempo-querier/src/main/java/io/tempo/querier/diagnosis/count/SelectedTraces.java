@@ -10,13 +10,15 @@ import java.util.BitSet;
 import java.util.function.IntPredicate;
 
 /**
- * The traces that a page selects. A job decides on a whole trace by the filter. On a trace that may
- * be split, the query-frontend has decided.
+ * Tells jobs which traces a diagnosis covers. A job tests the filter itself on a trace that is not
+ * split. For traces that may be split, the query-frontend has already decided, and lists the
+ * selected ones.
  *
  * @param filter a TraceQL search; "" selects all traces
- * @param split has the keys of all traces that may be split
- * @param selected the keys of those of them that the filter selects
- * @param splitWeight how many split traces each selected one stands for, if not all were tested
+ * @param split the keys of all traces that may be split
+ * @param selected the keys of the split traces that the filter selects
+ * @param splitWeight how many split traces each selected one represents; above 1 if only a sample
+ *     was tested
  */
 public record SelectedTraces(
         TraceRange extent,
@@ -24,30 +26,34 @@ public record SelectedTraces(
         KeyBloomFilter split,
         HashIndex selected,
         double splitWeight) {
-    /** All traces of an extent. */
+    /** Selects all traces of a range, without a filter. */
     public static SelectedTraces ofAll(TraceRange extent, KeyBloomFilter split) {
         return new SelectedTraces(extent, "", split, new HashIndex(0), 1);
     }
 
-    /** The same choice in a range that lies within its own. */
+    /** Returns this selection for a shorter time range, which must lie within the current one. */
     public SelectedTraces during(long start, long end) {
         return new SelectedTraces(extent.during(start, end), filter, split, selected, splitWeight);
     }
 
-    /** Whether the filter selects a trace that may be split. */
+    /** Returns whether the filter selects the split trace with the given key. */
     public boolean selects(long key) {
         return filter.isEmpty() || selected.find(key) >= 0;
     }
 
     /**
-     * Some rows of a source.
+     * The rows of one row group, divided into two sets of row numbers.
      *
-     * @param whole the selected whole traces that reach into the range
-     * @param fragments the parts of traces that may be split, also those near the range
+     * @param whole the selected traces that are not split and overlap the time range
+     * @param fragments the fragments of traces that may be split, including fragments near the time
+     *     range
      */
     record Rows(TraceRows traces, BitSet whole, BitSet fragments) {}
 
-    /** The selected whole traces of a source, and all its parts of split ones. */
+    /**
+     * Returns the selected unsplit traces of a row group, and all its fragments of split traces,
+     * selected or not.
+     */
     Rows divide(CountedRowGroup source) throws IOException {
         TraceRows rows = extent.rowsOf(source);
         IntPredicate isRead = extent.readIn(source, rows);
@@ -58,7 +64,8 @@ public record SelectedTraces(
             if (!isRead.test(row)) {
                 continue;
             }
-            // An orphan may have arrived since the split traces were listed.
+            // Check the row's own orphans too, since one may have arrived after the split traces
+            // were listed.
             if (rows.hasBoundarySpans(row)
                     || (!split.isEmpty() && split.mayHave(rows.hash(row) + salt))) {
                 fragments.set(row);
@@ -72,7 +79,10 @@ public record SelectedTraces(
         return new Rows(rows, whole, fragments);
     }
 
-    /** The selected whole traces of a source, and its parts of the selected split ones. */
+    /**
+     * Returns the selected unsplit traces of a row group, and its fragments of the selected split
+     * traces.
+     */
     Rows select(CountedRowGroup source) throws IOException {
         Rows rows = divide(source);
         BitSet fragments = rows.fragments;

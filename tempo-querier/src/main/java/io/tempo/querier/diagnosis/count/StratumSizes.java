@@ -14,28 +14,35 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The traces in each stratum of a sample. A trace is in one stratum: that of its first error, or
- * else that of its root operation. Strata are named by a hash; two that share it are drawn as one,
- * which does no harm. Not thread-safe.
+ * Counts the traces in each stratum, for stratified sampling. Each trace belongs to one stratum:
+ * that of its first error or, if it has no errors, that of its root operation. A stratum is
+ * identified by a hash. Two strata with the same hash are sampled as one, which does no harm. Not
+ * thread-safe.
  */
 public final class StratumSizes {
     private final HashIndex strata = new HashIndex(16);
     private double[] traces = new double[16];
     private double spans;
 
-    /** The stratum of a trace, by its top span and its errors. */
+    /**
+     * Returns the stratum of a trace: that of its first error, or else that of its top span's
+     * operation.
+     */
     public static long stratumOf(SpanType top, List<ErrorRow> errors) {
         return errors.isEmpty()
                 ? (long) ListMatchingTraces.hashOf(top.service(), top.operation()) << 1
                 : stratumOf(errors.getFirst().type().key());
     }
 
-    /** The stratum of the traces whose first error has a key, with any message. */
+    /**
+     * Returns the stratum of the traces whose first error has the given key. The message is
+     * ignored.
+     */
     public static long stratumOf(ErrorKey key) {
         return (long) ListMatchingTraces.hashOf(key.withOtherMessages()) << 1 | 1;
     }
 
-    /** Whether the traces of a stratum have errors. */
+    /** Returns whether the traces of a stratum have errors. */
     public static boolean hasErrors(long stratum) {
         return (stratum & 1) == 1;
     }
@@ -57,7 +64,7 @@ public final class StratumSizes {
         spans += other.spans;
     }
 
-    /** The stored traces of each stratum. */
+    /** Returns the number of stored traces in each stratum. */
     public Map<Long, Double> byStratum() {
         Map<Long, Double> counts = new LinkedHashMap<>();
         for (int number = 0; number < strata.size(); number++) {
@@ -66,17 +73,17 @@ public final class StratumSizes {
         return counts;
     }
 
-    /** The stored traces of all strata. */
+    /** Returns the number of stored traces in all strata together. */
     public double traces() {
         return Arrays.stream(traces).sum();
     }
 
-    /** The spans of these traces. */
+    /** Returns the number of spans in all counted traces. */
     public double spans() {
         return spans;
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return strata.memoryBytes() + (long) Double.BYTES * traces.length;
     }

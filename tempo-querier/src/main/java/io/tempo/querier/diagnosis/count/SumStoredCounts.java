@@ -6,7 +6,10 @@ import io.tempo.core.index.file.PageOutput;
 
 import java.io.IOException;
 
-/** Adds up the counts that blocks have stored, in which each part of a trace counts by itself. */
+/**
+ * A query that adds up the precomputed counts that blocks have stored. Split traces are not joined,
+ * so each fragment of such a trace is counted separately.
+ */
 public record SumStoredCounts(CountPlan plan) implements RowsQuery {
     @Override
     public TraceRange extent() {

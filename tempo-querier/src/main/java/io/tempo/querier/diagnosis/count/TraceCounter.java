@@ -12,7 +12,10 @@ import io.tempo.core.index.tracerows.TraceRows;
 import java.util.Arrays;
 import java.util.List;
 
-/** Counts traces, requests and errors, as far as the plan of a census has them. For one thread. */
+/**
+ * Counts traces, requests and errors, limited to the kinds that the count table's plan asks for.
+ * Not thread-safe.
+ */
 public final class TraceCounter {
     private static final int OUTCOMES = Outcome.values().length;
 
@@ -24,13 +27,13 @@ public final class TraceCounter {
     private final boolean countsRequests;
     private final boolean countsErrors;
 
-    // The tallies of the last weights, which nearly all traces share.
+    // Caches the tallies for the most recent weight, since nearly all traces have the same weight.
     private final Tally[] requests = new Tally[4 * OUTCOMES];
     private double requestWeight;
     private Tally traces;
     private double traceWeight;
 
-    /** A counter that adds to these three. */
+    /** Creates a counter that adds to the given table, error counts and stratum sizes. */
     public TraceCounter(CountTable countTable, ErrorCounts errors, StratumSizes strata) {
         this.countTable = countTable;
         this.plan = countTable.plan();
@@ -41,7 +44,7 @@ public final class TraceCounter {
         countsErrors = plan.counts(Stratum.Kind.ERROR);
     }
 
-    /** Counts a trace that stands for so many stored ones. */
+    /** Counts one trace, which represents {@code weight} stored traces. */
     public void add(CountedTrace trace, double weight) {
         TraceRows rows = trace.rows();
         int row = trace.row();

@@ -8,20 +8,21 @@ import java.io.IOException;
 import java.util.function.IntPredicate;
 
 /**
- * The traces that a page reads. Times are unix seconds, with both ends included.
+ * Describes which traces a diagnosis reads. Times are Unix seconds, and both ends are included.
  *
- * @param reachSeconds so long before and after the range, the parts of its traces are looked for
- * @param share of the traces of each block; less than 1 if the range is too large to be read whole
- * @param onlyErrors whether only the parts that have errors are read
+ * @param reachSeconds how far before and after the range to look for other fragments of its traces
+ * @param share the share of each block's traces to read; less than 1 if the range is too large to
+ *     read completely
+ * @param onlyErrors whether to read only the fragments that have errors
  */
 public record TraceRange(
         long startSecond, long endSecond, long reachSeconds, double share, boolean onlyErrors) {
-    /** Another range that lies within this one. */
+    /** Returns a copy for a shorter time range, which must lie within this one. */
     public TraceRange during(long start, long end) {
         return new TraceRange(start, end, reachSeconds, share, onlyErrors);
     }
 
-    /** The same range, of which another share is read. */
+    /** Returns a copy that reads another share of the traces. */
     public TraceRange withShare(double other) {
         return new TraceRange(startSecond, endSecond, reachSeconds, other, onlyErrors);
     }
@@ -30,7 +31,11 @@ public record TraceRange(
         return onlyErrors ? source.withErrors() : source.traces();
     }
 
-    /** Tells the rows that are read. All blocks agree on a split trace if ids are random. */
+    /**
+     * Returns a test for whether a row is read: it must be near the time range and within the
+     * sampled share. If trace ids are random, all blocks make the same choice for the fragments of
+     * a split trace.
+     */
     IntPredicate readIn(CountedRowGroup source, TraceRows rows) throws IOException {
         if (share >= 1) {
             return row -> isNear(rows, row);

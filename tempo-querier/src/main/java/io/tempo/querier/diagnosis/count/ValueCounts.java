@@ -13,11 +13,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How many requests have each value of a field, where a value is a short list of texts. It keeps a
- * bounded number of values, since a message may differ in every request. Not thread-safe.
+ * Counts the requests for each value of a field, where a value is a short list of strings. Only the
+ * most frequent values are kept, since a message may differ in every request. Not thread-safe.
  */
 public final class ValueCounts {
-    /** It keeps so many values when it has twice as many. */
+    /**
+     * When there are more than twice this many values, only this many of the most frequent are
+     * kept.
+     */
     private static final int KEPT = 100;
 
     private static final int VALUE_BYTES = 160;
@@ -48,7 +51,10 @@ public final class ValueCounts {
         isComplete &= other.isComplete;
     }
 
-    /** The values with their requests, the most frequent first; equal ones by their texts. */
+    /**
+     * Returns the values with their request counts, the most frequent first. Ties are sorted by
+     * value.
+     */
     public List<Map.Entry<List<String>, Double>> mostFirst() {
         return counts.entrySet().stream()
                 .map(entry -> Map.entry(entry.getKey(), entry.getValue()))
@@ -62,12 +68,12 @@ public final class ValueCounts {
                 .toList();
     }
 
-    /** Whether no value was dropped; otherwise the counts are lower bounds. */
+    /** Returns whether no value was dropped. Otherwise the counts are lower bounds. */
     public boolean isComplete() {
         return isComplete;
     }
 
-    /** The requests of the values that it has. */
+    /** Returns the total number of requests over the values that were kept. */
     public double total() {
         return counts.values().stream().mapToDouble(Double::doubleValue).sum();
     }

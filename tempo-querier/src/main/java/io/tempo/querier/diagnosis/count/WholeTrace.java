@@ -6,7 +6,7 @@ import io.tempo.core.index.tracerows.TraceRows;
 
 import java.util.List;
 
-/** A trace of which one row has all spans. */
+/** A trace that is not split: one row describes all its spans. */
 record WholeTrace(TraceRows rows, int row) implements CountedTrace {
     @Override
     public Outcome outcome() {

@@ -1,12 +1,14 @@
 /**
- * The questions that pages ask of {@linkplain io.tempo.core.index.tracerows rows}, and how their
- * answers add up. A job answers one {@link io.tempo.querier.diagnosis.count.RowsQuery} for the row
- * groups of its place.
+ * The queries that the diagnosis runs over {@linkplain io.tempo.core.index.tracerows rows} (the
+ * per-trace, per-error and per-span summaries in a block's index), and the classes that add up
+ * their results. A job runs one {@link io.tempo.querier.diagnosis.count.RowsQuery} on the row
+ * groups of one source: a block, segment or partition.
  *
- * <p>A job counts whole traces itself. The parts of split traces are found by {@link
- * io.tempo.querier.diagnosis.count.ListOrphans}, fetched by {@link
+ * <p>A job counts unsplit traces itself. A split trace has fragments in several sources. These are
+ * found by {@link io.tempo.querier.diagnosis.count.ListOrphans}, fetched by {@link
  * io.tempo.querier.diagnosis.count.ReadFragments}, and put together in the query-frontend by {@link
- * io.tempo.querier.diagnosis.count.FragmentJoin}, without reading a span. Traces are named by their
- * <em>key</em>, a hash of their id and their tenant. Nothing here knows jobs or storage.
+ * io.tempo.querier.diagnosis.count.FragmentJoin}, without reading the full spans. A trace is
+ * identified by its <em>key</em>, a hash of its id and its tenant. This package does not schedule
+ * jobs or access storage itself.
  */
 package io.tempo.querier.diagnosis.count;

@@ -26,14 +26,18 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Picks some traces of a population whose attributes will be read. Each row group that is asked
- * costs a page of every column, so it asks a few that are spread over the time, and more only if
- * these have too few such traces. For one thread.
+ * Samples traces of a {@link Population} so that their attributes can be read. Each row group in
+ * the sample costs a page of every column. So the sampler starts with a few row groups that are
+ * spread over the time range, and queries more only if these have too few matching traces. Not
+ * thread-safe.
  */
 public final class AttributeSampler {
     private static final int FIRST_ROW_GROUPS = 4;
 
-    /** In a large range, the traces lie on at most so many pages of each column. */
+    /**
+     * Limits the cost of a sample in a large range: its traces lie on at most this many pages of
+     * each column.
+     */
     private static final int MAX_PAGES = 60;
 
     private static final int TRACES_PER_PAGE = 128;
@@ -44,20 +48,24 @@ public final class AttributeSampler {
     private final SelectedTraces choice;
     private HashIndex excluded = new HashIndex(0);
 
-    /** A trace that was picked; {@code page} is equal for traces that lie side by side. */
+    /**
+     * A sampled trace. {@code page} is equal for traces that are neighbours in a block, and so
+     * probably share a Parquet page.
+     */
     record Pick(long key, Located trace, double samplingHash, double adjustedCount, Object page) {}
 
     /**
-     * A uniform sample.
+     * A uniform sample of traces.
      *
-     * @param weight how many stored traces each stands for
+     * @param weight how many stored traces each sampled trace represents
      */
     public record Picked(DiagnosisSession session, List<Pick> picks, double weight) {
+        /** Returns the ids of the sampled traces, with the sources that hold them. */
         public List<Located> traces() {
             return picks.stream().map(Pick::trace).toList();
         }
 
-        /** The same without the traces that another population has. */
+        /** Returns this sample without the traces that also belong to another population. */
         public Picked without(Population other) throws InterruptedException {
             Set<Long> shared =
                     new AttributeSampler(other).among(picks.stream().mapToLong(Pick::key));
@@ -67,7 +75,10 @@ public final class AttributeSampler {
                     weight);
         }
 
-        /** Those that a search finds, with up to so many spans of each span set. */
+        /**
+         * Runs a search on the sampled traces, and returns the matches with their weights. Each
+         * span set has at most {@code spans} spans.
+         */
         public List<WeightedTrace> search(Selection search, int spans) throws InterruptedException {
             Map<TraceId, Pick> byId = new HashMap<>();
             picks.forEach(one -> byId.put(one.trace.id(), one));
@@ -85,6 +96,10 @@ public final class AttributeSampler {
         }
     }
 
+    /**
+     * Creates a sampler for a population, and joins the population's split traces if that has not
+     * happened yet.
+     */
     public AttributeSampler(Population population) throws InterruptedException {
         this.population = population;
         this.session = population.session();
@@ -92,13 +107,13 @@ public final class AttributeSampler {
         this.choice = population.choice();
     }
 
-    /** Leaves out the traces that have one of some errors. */
+    /** Makes this sampler skip the traces that have any of the given errors, and returns it. */
     public AttributeSampler without(Collection<ErrorKey> errors) {
         excluded = HashIndex.of(errors.stream().mapToLong(ListMatchingTraces::hashOf));
         return this;
     }
 
-    /** Up to so many traces that have a span of one of some operations. */
+    /** Samples up to {@code limit} traces that have a span of any of the given operations. */
     public Picked withAny(Collection<Operation> operations, int limit) throws InterruptedException {
         return pick(
                 ListMatchingTraces.Test.OPERATION,
@@ -106,7 +121,10 @@ public final class AttributeSampler {
                 limit);
     }
 
-    /** Up to so many traces of which a part passes a test for one of some hashes. */
+    /**
+     * Samples up to {@code limit} traces in which some fragment passes {@code test} for one of the
+     * hashes.
+     */
     public Picked pick(ListMatchingTraces.Test test, LongStream hashes, int limit)
             throws InterruptedException {
         ListMatchingTraces question =
@@ -114,7 +132,8 @@ public final class AttributeSampler {
         List<SourceFragments> scopes =
                 CountedRange.spread(population.range().rowGroups(choice.extent(), false));
         Map<Long, Pick> found = new HashMap<>();
-        // A row group that has listed all it may has other traces beyond its last lot.
+        // The share of the sampling hashes that all row groups have covered. A row group that
+        // reached the limit may have unlisted traces above its highest listed hash.
         double[] share = {1};
         int asked = 0;
         while (asked < scopes.size() && found.size() < limit) {
@@ -155,7 +174,10 @@ public final class AttributeSampler {
         return new Picked(session, picks, unread / share[0]);
     }
 
-    /** Adds the traces of a list; returns its highest lot. */
+    /**
+     * Adds the traces of one job's result list to {@code found}, and returns the highest sampling
+     * hash in the list.
+     */
     private double add(
             ListMatchingTraces question,
             SourceFragments source,
@@ -192,14 +214,20 @@ public final class AttributeSampler {
         return last;
     }
 
-    /** A part does not know which of its errors were only passed on. */
+    /**
+     * Tests the errors of a split trace again after the join, since a single fragment cannot tell
+     * which of its errors were only passed on.
+     */
     private boolean passes(ListMatchingTraces question, JoinedTrace trace) {
         return !ListMatchingTraces.hasAny(trace.errors(), excluded)
                 && (question.test() != ListMatchingTraces.Test.ERROR
                         || ListMatchingTraces.hasAny(trace.errors(), question.wanted()));
     }
 
-    /** An error may have its key only once its trace is joined, as a time-out has. */
+    /**
+     * Adds split traces whose wanted error the jobs could not see. Some errors, such as time-outs,
+     * get their final key only in the join.
+     */
     private void addJoinedErrors(ListMatchingTraces question, Map<Long, Pick> found) {
         for (int number = 0; number < joined.size() && found.size() < question.limit(); number++) {
             long key = joined.key(number);
@@ -221,7 +249,7 @@ public final class AttributeSampler {
         }
     }
 
-    /** Those of some keys whose traces the population has. */
+    /** Returns those of the given trace keys that belong to the population. */
     public Set<Long> among(LongStream keys) throws InterruptedException {
         HashIndex wanted = HashIndex.of(keys);
         Set<Long> found = new HashSet<>();

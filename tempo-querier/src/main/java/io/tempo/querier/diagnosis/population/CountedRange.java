@@ -29,36 +29,50 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The places that have the rows of a time range, and the traces that are split among them. It does
- * not depend on a filter, unless the range is too large to be read whole. For one thread.
+ * The sources (blocks, segments or partitions) that hold the traces of a time range, and the traces
+ * that are split across these sources. A range does not depend on the filter, unless it is too
+ * large to be read completely. Not thread-safe.
  */
 public final class CountedRange {
     private static final long SECOND = 1_000_000_000;
 
     /**
-     * How far from the range the parts of its traces are looked for, in seconds: the first of these
-     * that adds no more than {@link #NEAR_TRACES}, or else the last.
+     * The choices for how many seconds before and after the range to look for fragments of its
+     * traces. The longest that adds at most {@link #NEAR_TRACES} traces is used, or else the
+     * shortest.
      */
     private static final List<Long> REACHES =
             List.of(FragmentSource.REACH.toSeconds(), 900L, 240L, 60L);
 
     private static final long NEAR_TRACES = 300_000;
 
-    /** The sample of a range that is too large has this part of the limit. */
+    /**
+     * A range with too many traces is sampled. The sample's size is the limit on traces divided by
+     * this number.
+     */
     private static final int SAMPLE_PART = 5;
 
-    /** A range with more traces is large: each one that is read costs pages of many columns. */
+    /**
+     * A range with up to this many traces counts as small. In a larger one, each trace whose spans
+     * are read costs pages of many columns.
+     */
     private static final long SMALL_TRACES = 200_000;
 
-    /** What a join takes for each orphan, with the other parts of its trace. */
+    /**
+     * The estimated memory that a join needs for each orphan, including the other fragments of its
+     * trace.
+     */
     private static final long BYTES_PER_ORPHAN = 120;
 
-    /** A request may need the joins of two ranges, and of their calls. */
+    /**
+     * The memory for joins is divided by this number, since one request may need the joins of two
+     * ranges and a join of their calls.
+     */
     private static final int JOINS_PER_REQUEST = 3;
 
     /**
-     * Each job is told of all orphans in three filters, which must fit a message between
-     * components.
+     * Limits the orphans of a join. Each job receives all of them in three Bloom filters, which
+     * must fit in one message between components.
      */
     private static final long MAX_ORPHANS = 1_200_000;
 
@@ -68,7 +82,10 @@ public final class CountedRange {
     private Listed listed;
     private JoinedSplitTraces joined;
 
-    /** The orphans of an extent, whose share is as large as their memory allows. */
+    /**
+     * The orphans of a range. The share of {@code extent} has been lowered if the orphans of all
+     * traces would not fit in memory.
+     */
     record Listed(TraceRange extent, OrphanSpans orphans) {}
 
     private CountedRange(
@@ -78,7 +95,10 @@ public final class CountedRange {
         this.planned = planned;
     }
 
-    /** The range of a selection. */
+    /**
+     * Finds the sources for the time range of a selection, and decides which share of their traces
+     * to read.
+     */
     static CountedRange of(DiagnosisSession session, Selection selection)
             throws InterruptedException {
         List<SourceFragments> all = session.queries().sources();
@@ -107,7 +127,10 @@ public final class CountedRange {
                                 extent.startSecond(), extent.endSecond(), reach, share, false)));
     }
 
-    /** The places that the indexes do not exclude for a filter, and their neighbours. */
+    /**
+     * Returns the sources that may match the filter according to their indexes, and the sources
+     * within {@code reach} seconds of those.
+     */
     private static List<SourceFragments> nearMatches(
             DiagnosisSession session,
             List<SourceFragments> sources,
@@ -127,13 +150,15 @@ public final class CountedRange {
                 first - margin, Math.max(first, source.times().max() / SECOND) + margin);
     }
 
-    /** The places that have spans within so many seconds of an extent. */
+    /** Returns the sources that have spans within {@code margin} seconds of a range. */
     static List<SourceFragments> near(
             List<SourceFragments> sources, TraceRange extent, long margin) {
         return sources.stream().filter(source -> shareIn(source, extent, margin) > 0).toList();
     }
 
-    /** The share of the time of a place that lies within so many seconds of an extent. */
+    /**
+     * Returns the share of a source's time span that lies within {@code margin} seconds of a range.
+     */
     private static double shareIn(SourceFragments source, TraceRange extent, long margin) {
         Range<Long> own = secondsOf(source, 0);
         long from = Math.max(own.lowerEndpoint(), extent.startSecond() - margin);
@@ -141,7 +166,7 @@ public final class CountedRange {
         return Math.max(0, to - from + 1.0) / (own.upperEndpoint() - own.lowerEndpoint() + 1.0);
     }
 
-    /** About how many traces blocks have within so many seconds of an extent. */
+    /** Estimates how many traces the sources have within {@code margin} seconds of a range. */
     static double traces(List<SourceFragments> sources, TraceRange extent, long margin) {
         return sources.stream()
                 .mapToDouble(one -> shareIn(one, extent, margin) * tracesOf(one))
@@ -154,7 +179,10 @@ public final class CountedRange {
                 : source.source().block().map(BlockMeta::totalObjects).orElse(0L);
     }
 
-    /** The same time, with only the parts that have errors, and as many of these as fit. */
+    /**
+     * Returns a range over the same time that reads only the fragments with errors: all of them, if
+     * memory allows.
+     */
     CountedRange ofErrors() {
         return session.shared(
                 new CountedRange(
@@ -169,8 +197,8 @@ public final class CountedRange {
     }
 
     /**
-     * A few row groups of a time, spread evenly over it, with about so many traces. Split traces
-     * are not joined.
+     * Returns a cheap sample of a time range: a few row groups, spread evenly over the time, with
+     * about {@code traces} traces in all. Split traces are not joined.
      */
     static CountedRange sketchOf(DiagnosisSession session, Selection time, long traces)
             throws InterruptedException {
@@ -196,25 +224,31 @@ public final class CountedRange {
         return range;
     }
 
-    /** Equal for ranges that read the same rows. */
+    /** Returns a key that is equal for ranges that read the same rows. */
     Object identity() {
         return List.of(planned, Lists.transform(sources, SourceFragments::key).stream().toList());
     }
 
-    /** Whether it has so few traces that reading any of them is cheap. */
+    /**
+     * Returns whether the range has so few traces that reading the spans of any of them is cheap.
+     */
     boolean isSmall() {
         return traces(sources, planned, 0) <= SMALL_TRACES;
     }
 
-    /** Whether the parts of its traces are looked for as far as a query would. */
+    /**
+     * Returns whether fragments are looked for as far outside the range as an ordinary search looks
+     * for them.
+     */
     boolean hasFullReach() {
         return planned.reachSeconds() == REACHES.getFirst();
     }
 
     /**
-     * The row groups in or near the time of an extent, each for a job of its own.
+     * Returns the row groups in the time of {@code extent}, each to be read by a job of its own.
      *
-     * @param withNeighbours whether those count that can only have other parts of its traces
+     * @param withNeighbours whether to include row groups just outside the time, which may hold
+     *     other fragments of its traces
      */
     public List<SourceFragments> rowGroups(TraceRange extent, boolean withNeighbours) {
         return rowGroups(near(sources, extent, withNeighbours ? extent.reachSeconds() : 0), extent);
@@ -229,10 +263,12 @@ public final class CountedRange {
                 scopes.add(source);
                 continue;
             }
-            // A sample has the first rows of a block, and row groups differ a little in size.
+            // A sample consists of the first rows of a block. Add 10%, since row groups differ a
+            // little in size.
             double share = extent.onlyErrors() ? 1 : Math.min(1, 1.1 * extent.share());
             for (int group = 0; group < share * groups; group++) {
-                // A meta of another writer may count fewer row groups than its file has.
+                // Leave the last range open: metadata from another writer may list fewer row groups
+                // than the file has.
                 int end = group == groups - 1 ? Integer.MAX_VALUE : group + 1;
                 Scope scope =
                         source.source() instanceof Scope.LocalBlock local
@@ -253,7 +289,7 @@ public final class CountedRange {
         };
     }
 
-    /** Some places in an order of which each beginning is spread evenly over their time. */
+    /** Orders sources so that every prefix of the list is spread evenly over their time. */
     static List<SourceFragments> spread(List<SourceFragments> scopes) {
         List<SourceFragments> byTime =
                 scopes.stream()
@@ -266,7 +302,10 @@ public final class CountedRange {
                 .toList();
     }
 
-    /** Asks all row groups in the time of a question; see {@link #rowGroups}. */
+    /**
+     * Runs a query on all {@link #rowGroups} in its time range, and passes the result of each job
+     * to {@code answers}.
+     */
     public void ask(
             RowsQuery question,
             boolean withNeighbours,
@@ -275,7 +314,10 @@ public final class CountedRange {
         session.queries().ask(question, rowGroups(question.extent(), withNeighbours), answers);
     }
 
-    /** The traces that may be split. */
+    /**
+     * Returns the orphans of the range, which identify the traces that may be split. If they do not
+     * fit in memory, it retries with a smaller share of the traces.
+     */
     Listed listed() throws InterruptedException {
         long fitting =
                 Math.min(
@@ -309,7 +351,11 @@ public final class CountedRange {
         return listed;
     }
 
-    /** These traces, put together. Other requests share them if nothing can have arrived since. */
+    /**
+     * Returns the split traces of the range, and joins them on first use. The join is shared with
+     * other requests if all sources are blocks, which cannot change, or if the session allows
+     * sharing.
+     */
     JoinedSplitTraces joined() throws InterruptedException {
         if (joined == null) {
             boolean areBlocks =
@@ -335,7 +381,10 @@ public final class CountedRange {
         return joined;
     }
 
-    /** A place keeps its key when it becomes a block, which may have more spans. */
+    /**
+     * Returns the block identity of each source, for the key of a shared join. A source keeps its
+     * own key when it becomes a block, although it may have more spans by then.
+     */
     private List<Optional<BlockIdentity>> blockIdentities() {
         return sources.stream().map(one -> one.source().block().map(BlockMeta::identity)).toList();
     }

@@ -32,19 +32,26 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The traces that one caller may read, as they were at one moment. Calls block, and fail as those
- * of the frontend do. For one thread.
+ * The context of one diagnosis request. It runs queries on the traces that the caller may read, as
+ * they were at one moment, and accounts for the request's memory. Methods block, and fail in the
+ * same ways as the query-frontend's. Not thread-safe.
  */
 public final class DiagnosisSession {
-    /** A request holds the answers of all its searches until it ends. */
+    /**
+     * Each search gets the memory limit divided by this number, since a request keeps the results
+     * of all its searches until it ends.
+     */
     private static final int SEARCHES_PER_REQUEST = 4;
 
     private static final long MAX_EXAMPLE_BYTES = 4 << 20;
 
-    /** A little more than a match without spans counts for in an answer. */
+    /** The bytes that one match without spans takes in a search result, rounded up. */
     private static final long POSITION_BYTES = 500;
 
-    /** A list of series holds twice its cells, and a request may have two lists. */
+    /**
+     * The memory to budget for each cell of a route series. It allows for a list that holds twice
+     * its cells, and for two lists in one request.
+     */
     private static final long SERIES_BYTES_PER_CELL = 80;
 
     private final PageQueries queries;
@@ -56,24 +63,25 @@ public final class DiagnosisSession {
     private long joinBytes;
 
     /**
-     * How much a page reads before it estimates.
+     * Limits how much a diagnosis reads before it falls back to estimates.
      *
-     * @param traces a range with more is sampled; with a filter, one with half as many
-     * @param testedSplitTraces so many split traces are read to test a filter that relates spans
-     * @param unsureTraces so many split traces are read if their rows leave their outcome open; in
-     *     a large range, a hundredth of this
+     * @param traces a range with more traces is sampled; with a filter, the limit is half of this
+     * @param testedSplitTraces the most split traces that are read to test a filter that relates
+     *     spans to each other
+     * @param unsureTraces the most split traces that are read because their rows leave the outcome
+     *     open; in a large range, a hundredth of this
      */
     public record Limits(long traces, int testedSplitTraces, int unsureTraces) {
-        /** At 30,000 spans a second, this is two hours of traces. */
+        /** The default limits. At 30,000 spans a second, 20 million traces are about two hours. */
         public static final Limits DEFAULT = new Limits(20_000_000, 10_000, 2_000);
     }
 
     /**
-     * A source for one request.
+     * Creates the session of one request.
      *
-     * @param now the time at which the question was asked
-     * @param sharesJoins whether a join of another request may be used, although spans may have
-     *     arrived since
+     * @param now the time at which the request arrived
+     * @param sharesJoins whether the session may reuse another request's join of split traces,
+     *     although spans may have arrived since
      */
     public DiagnosisSession(PageQueries queries, Instant now, Limits limits, boolean sharesJoins) {
         this.queries = queries;
@@ -82,10 +90,12 @@ public final class DiagnosisSession {
         this.sharesJoins = sharesJoins;
     }
 
+    /** Returns the time at which the request arrived. */
     public Instant now() {
         return now;
     }
 
+    /** Returns the interface through which this session runs its queries. */
     public PageQueries queries() {
         return queries;
     }
@@ -98,40 +108,55 @@ public final class DiagnosisSession {
         return sharesJoins;
     }
 
-    /** The one range of this request that has the places and the extent of a given one. */
+    /**
+     * Returns this session's earlier range with the same sources and extent, or else registers and
+     * returns the given range.
+     */
     CountedRange shared(CountedRange range) {
         return ranges.computeIfAbsent(range.identity(), _ -> range);
     }
 
-    /** Counts memory that the request keeps until it ends. */
+    /** Accounts for memory that the request keeps until it ends. */
     void keep(long bytes) {
         heldBytes += bytes;
         queries.hold(heldBytes);
     }
 
-    /** Counts memory that the request has for a moment, beside what it keeps. */
+    /**
+     * Accounts for memory that the request uses briefly, on top of the memory that it keeps until
+     * it ends.
+     */
     public void hold(long bytes) {
         queries.hold(heldBytes + bytes);
     }
 
-    /** As {@link #keep}, for joins, which have a limit of their own. */
+    /**
+     * Accounts for memory that a join keeps until the request ends. Joins have a limit of their
+     * own.
+     */
     void keepJoin(long bytes) {
         joinBytes += bytes;
         queries.holdJoins(joinBytes);
     }
 
-    /** Counts memory that the request has for a moment, within the limit for joins and series. */
+    /**
+     * Accounts for memory that the request uses briefly, against the separate limit for joins and
+     * route series.
+     */
     public void holdJoin(long bytes) {
         queries.holdJoins(joinBytes + bytes);
     }
 
-    /** The most traces that {@link #among} can test. */
+    /** Returns the most traces that {@link #among} can test. */
     int maxTested() {
         long fitting = queries.maxAnswerBytes() / SEARCHES_PER_REQUEST / POSITION_BYTES;
         return (int) Math.min(fitting, limits.testedSplitTraces());
     }
 
-    /** Those of some traces that a search finds, each joined from its parts. */
+    /**
+     * Runs a search on the given traces, each joined from its fragments, and returns the ids of the
+     * matches.
+     */
     Set<TraceId> among(Selection search, Collection<Located> traces) throws InterruptedException {
         return queries
                 .search(task(search, Math.max(1, traces.size()), 1).withPositionsFrom(1), traces)
@@ -140,12 +165,15 @@ public final class DiagnosisSession {
                 .collect(Collectors.toSet());
     }
 
-    /** The first traces of a search, each with one span of each span set. */
+    /** Runs a search, and returns up to {@code traces} matches with one span for each span set. */
     public List<TraceMatch> search(Selection search, int traces) throws InterruptedException {
         return queries.search(task(search, traces, 1));
     }
 
-    /** Runs a search on some traces, with up to so many spans of each span set; 0 for all. */
+    /**
+     * Runs a search on the given traces only. Each span set has at most {@code spans} spans; 0
+     * means all.
+     */
     List<TraceMatch> search(Selection search, int spans, Collection<Located> traces)
             throws InterruptedException {
         return traces.isEmpty()
@@ -158,13 +186,16 @@ public final class DiagnosisSession {
         return queries.metrics(task(query, axis));
     }
 
-    /** Runs a metrics query on some traces. */
+    /** Runs a metrics query on the given traces only. */
     public MetricsAnswer metrics(String query, TimeAxis axis, Collection<Located> traces)
             throws InterruptedException {
         return queries.metrics(task(query, axis), traces);
     }
 
-    /** A trace in the time range of a selection; of a large one, its oldest spans. */
+    /**
+     * Reads a trace by its id within the time range of a selection. If the trace is too large, only
+     * its oldest spans are returned.
+     */
     public TracesData trace(TraceId id, Selection range) throws InterruptedException {
         long most =
                 Math.min(MAX_EXAMPLE_BYTES, queries.maxWholeTraceBytes() / SEARCHES_PER_REQUEST);
@@ -173,7 +204,10 @@ public final class DiagnosisSession {
                 new TraceQuery(id, TraceQuery.Where.EVERYWHERE, nanos.min(), nanos.max(), most));
     }
 
-    /** The counts that blocks have stored of all traces, in which each part counts by itself. */
+    /**
+     * Adds up the precomputed counts that blocks have stored for all traces. Each fragment of a
+     * split trace is counted separately.
+     */
     public CountTable sums(CountPlan plan) throws InterruptedException {
         SumStoredCounts question = new SumStoredCounts(plan);
         CountTable all = new CountTable(plan);
@@ -188,7 +222,10 @@ public final class DiagnosisSession {
         return all;
     }
 
-    /** The series that blocks have stored of all routes in a time; they may reach beyond it. */
+    /**
+     * Adds up the time series that blocks have stored for all routes in a time range. The series
+     * may extend beyond the range.
+     */
     public SeriesList routes(Selection time, int stepSeconds) throws InterruptedException {
         SeriesList routes = newSeriesList(stepSeconds);
         TraceRange extent = new TraceRange(time.startSeconds(), time.endSeconds(), 0, 1, false);
@@ -204,7 +241,9 @@ public final class DiagnosisSession {
         return routes;
     }
 
-    /** About how many traces blocks have in the time of a selection, whatever its query. */
+    /**
+     * Estimates how many traces are stored in the time range of a selection, ignoring its filter.
+     */
     public double tracesIn(Selection time) throws InterruptedException {
         return CountedRange.traces(
                 queries.sources(),
@@ -212,7 +251,10 @@ public final class DiagnosisSession {
                 0);
     }
 
-    /** An empty list for series in steps of a length, which leaves room for joins. */
+    /**
+     * Returns an empty list for route series with the given step. Its size is limited so that
+     * memory remains for joins.
+     */
     SeriesList newSeriesList(int stepSeconds) {
         long cells = queries.maxJoinBytes() / SERIES_BYTES_PER_CELL;
         return new SeriesList(
@@ -220,7 +262,7 @@ public final class DiagnosisSession {
                 Math.clamp(cells, RouteSeries.MAX_CELLS / 10, 10 * RouteSeries.MAX_CELLS));
     }
 
-    /** What could not be read so far. */
+    /** Returns warnings about the data that this session could not read so far. */
     public List<String> unreadable() {
         return queries.unreadable();
     }

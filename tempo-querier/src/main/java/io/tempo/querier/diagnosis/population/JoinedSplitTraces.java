@@ -26,18 +26,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The traces of a {@link CountedRange} that may be split, each put together and judged. Immutable.
+ * The traces of a {@link CountedRange} that may be split, each joined from its fragments, with its
+ * outcome and errors. Immutable.
  */
 final class JoinedSplitTraces implements Weighed {
     private static final int ERROR_BYTES = 250;
 
-    /** In a large range, only this part of the usual number of traces is read. */
+    /**
+     * In a large range, the limit on split traces whose spans are read is divided by this number.
+     */
     private static final int LARGE_RANGE_PART = 100;
 
     private final CountedRange.Listed listed;
     private final FragmentJoin join;
 
-    /** By trace; null for one without errors. */
+    /** The outcome and errors of each trace, by trace number; null for a trace without errors. */
     private final JoinedTrace.Judgement[] judgements;
 
     private long errorCount;
@@ -48,7 +51,10 @@ final class JoinedSplitTraces implements Weighed {
         this.judgements = new JoinedTrace.Judgement[join.size()];
     }
 
-    /** Fetches and joins the parts. A few traces whose rows leave their outcome open are read. */
+    /**
+     * Fetches and joins the fragments of a range. If only a few traces have an outcome that their
+     * rows leave open, it reads their spans to decide.
+     */
     static JoinedSplitTraces read(DiagnosisSession session, CountedRange range)
             throws InterruptedException {
         CountedRange.Listed listed = range.listed();
@@ -82,7 +88,10 @@ final class JoinedSplitTraces implements Weighed {
                 source.key(), CountedRowGroup.saltOf(source.tenant()), answer.fragments());
     }
 
-    /** Returns the traces of the range whose judgement is a guess. */
+    /**
+     * Finds the outcome of each trace with errors from its rows, and returns the traces in the
+     * range whose outcome is only a guess.
+     */
     private List<Integer> judge() {
         List<Integer> unsure = new ArrayList<>();
         BitSet failing = join.withErrors();
@@ -123,7 +132,7 @@ final class JoinedSplitTraces implements Weighed {
         return listed;
     }
 
-    /** The number of traces. */
+    /** Returns the number of traces. */
     int size() {
         return join.size();
     }
@@ -132,7 +141,7 @@ final class JoinedSplitTraces implements Weighed {
         return join.key(trace);
     }
 
-    /** The number of the trace with a key; -1 if it is whole. */
+    /** Returns the number of the trace with the given key; -1 if that trace is not split. */
     int find(long key) {
         return join.find(key);
     }
@@ -141,7 +150,7 @@ final class JoinedSplitTraces implements Weighed {
         return judgements[trace] != null;
     }
 
-    /** Whether a trace has more than one part. */
+    /** Returns whether a trace has more than one fragment. */
     boolean isSplit(int trace) {
         return join.isSplit(trace);
     }
@@ -152,7 +161,10 @@ final class JoinedSplitTraces implements Weighed {
                 judgements[trace] != null ? judgements[trace] : JoinedTrace.Judgement.NO_ERRORS);
     }
 
-    /** The random number from 0 to 1 by which a trace is drawn. */
+    /**
+     * Returns the trace's sampling hash, a pseudo-random number from 0 to 1 that decides whether it
+     * is sampled.
+     */
     double samplingHashOf(JoinedTrace trace) {
         return SampleCallTrees.samplingHashOf(
                 trace.rows().hash(trace.row()), listed.orphans().haveRandomIds(), listed.extent());

@@ -12,12 +12,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The spans of each operation, and its failed ones, with those that sampling has dropped. Spans are
- * counted exactly however traces are split. Immutable.
+ * The number of spans and of failed spans for each operation of a population, scaled up for
+ * sampling before storage. Split traces do not affect the span counts. Immutable.
  */
 public final class OperationCounts {
 
-    /** Those of an operation that have an error, or those that have none. */
+    /** Identifies either the failed spans of an operation or its other spans. */
     private record Spans(String service, String operation, boolean failed) {}
 
     private final Map<Spans, Double> counts = new HashMap<>();
@@ -25,7 +25,10 @@ public final class OperationCounts {
     private final Map<Spans, Double> origins = new HashMap<>();
     private final boolean areOriginsLumped;
 
-    /** Without the services of which the census does not tell all operations apart. */
+    /**
+     * Counts the operations of a population. Services with too many operations to count separately
+     * are left out.
+     */
     public OperationCounts(Population population) throws InterruptedException {
         population.operations().tallies().forEach(this::add);
         counts.keySet().removeIf(spans -> !tellsApart(spans.service));
@@ -56,6 +59,7 @@ public final class OperationCounts {
         }
     }
 
+    /** Returns whether each operation of the service was counted separately. */
     public boolean tellsApart(String service) {
         return !uncounted.contains(service) && !uncounted.contains("");
     }
@@ -64,18 +68,22 @@ public final class OperationCounts {
         return counts.getOrDefault(spans, 0.0);
     }
 
-    /** 0 if they were not counted. */
+    /** Returns the number of spans of an operation; 0 if its service was not counted. */
     public double spansOf(Operation operation) {
         return of(new Spans(operation.service(), operation.name(), false)) + failuresOf(operation);
     }
 
+    /**
+     * Returns the number of an operation's spans that have an error; 0 if its service was not
+     * counted.
+     */
     public double failuresOf(Operation operation) {
         return of(new Spans(operation.service(), operation.name(), true));
     }
 
     /**
-     * The traces in which an error began there; its failures if the errors are too many to tell
-     * apart.
+     * Returns the number of traces in which an error began in the operation. If there were too many
+     * distinct errors to count separately, it returns the operation's failed spans instead.
      */
     public double originsOf(Operation operation) {
         return areOriginsLumped

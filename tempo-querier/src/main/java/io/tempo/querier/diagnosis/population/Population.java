@@ -31,43 +31,51 @@ import java.util.Set;
 import java.util.stream.LongStream;
 
 /**
- * The traces of a selection, counted from their rows. Jobs count the whole traces, and the split
- * ones are counted here once they are joined. The counts are exact unless {@link #isExact} says
- * otherwise. Each kind is counted when it is first needed. For one thread.
+ * The traces that a {@link Selection} (a time range and a filter) covers, counted from their rows:
+ * the per-trace, per-error and per-span summaries in a block's index. Jobs count the traces that
+ * are stored in one piece. This class joins and counts the split ones. The counts are exact unless
+ * {@link #isExact} says otherwise. Each kind of count is computed when it is first needed. Not
+ * thread-safe.
  */
 public final class Population {
-    /** The warning for traces with sampling thresholds. */
+    /** The warning to show when traces were sampled before they were stored. */
     public static final String THRESHOLDS =
             "These traces were sampled before they were stored. Counts and shares are estimates for"
                     + " all requests, weighted by the threshold in the trace state.";
 
-    /** A sketch has about so many traces. */
+    /** The approximate number of traces that {@link #sketchOf} reads. */
     private static final long SKETCH_TRACES = 100_000;
 
     private final DiagnosisSession session;
     private final Selection selection;
     private final CountedRange range;
 
-    /** Has the kinds that are counted of traces. */
+    /** The time range, the steps, and the kinds of per-trace counts to compute. */
     private final CountPlan plan;
 
-    /** Null until the filter has been tested. */
+    /** The selected traces; null until the filter has been tested. */
     private SelectedTraces choice;
 
     private TraceCounts counts;
     private Population errorsOfAll;
     private CountTable operations;
 
-    /** What a {@link TraceCounter} has counted, and what is uncertain about it. */
+    /**
+     * The counts that a {@link TraceCounter} has produced, with notes on which of them are
+     * uncertain.
+     */
     private static final class TraceCounts {
         final CountTable countTable;
         final ErrorCounts errors = new ErrorCounts();
         final StratumSizes strata = new StratumSizes();
 
-        /** The operations with errors in the traces whose judgement is a guess. */
+        /** The operations that have errors in split traces whose outcome is only a guess. */
         final Set<Operation> unsure = new HashSet<>();
 
-        /** Whether the top span of a request may have a parent that was not looked for. */
+        /**
+         * Whether the root of some request may lie further outside the range than fragments were
+         * looked for.
+         */
         boolean mayLackRoots;
 
         TraceCounts(CountPlan plan) {
@@ -93,9 +101,9 @@ public final class Population {
     }
 
     /**
-     * The traces of a selection, counted in steps of a length.
+     * Returns the population of a selection, to be counted in steps of {@code stepSeconds}.
      *
-     * @param kinds those of traces, requests and errors that will be asked for
+     * @param kinds which of the counts of traces, requests and errors the caller will ask for
      */
     public static Population of(
             DiagnosisSession session, Selection selection, long stepSeconds, Kind... kinds)
@@ -104,7 +112,10 @@ public final class Population {
         return new Population(session, selection, CountedRange.of(session, selection), plan, null);
     }
 
-    /** Some traces of a time, which tell what is usual at little cost. Their counts mean little. */
+    /**
+     * Returns a small sample of all traces in a time range, which shows cheaply what typical traces
+     * look like. Its counts do not represent the range.
+     */
     public static Population sketchOf(DiagnosisSession session, Selection time)
             throws InterruptedException {
         CountedRange range = CountedRange.sketchOf(session, time, SKETCH_TRACES);
@@ -112,7 +123,8 @@ public final class Population {
     }
 
     /**
-     * The same selection in a part of its time, with one step. It shares the join and the filter.
+     * Returns the population of the same filter in another time range, counted in a single step. If
+     * that range lies within this one, the join of split traces and the filter's result are reused.
      */
     public Population during(long start, long end, Kind... kinds) throws InterruptedException {
         Selection part = selection.during(start, end);
@@ -127,31 +139,37 @@ public final class Population {
                 choice().during(start, end));
     }
 
-    /** All traces of the same time. */
+    /** Returns the population of the same time range without the filter. */
     public Population everything() {
         return selection.isEverything()
                 ? this
                 : new Population(session, selection.everything(), range, plan, null);
     }
 
+    /** Returns the session that runs this population's queries. */
     public DiagnosisSession session() {
         return session;
     }
 
+    /** Returns the time range and the filter that define this population. */
     public Selection selection() {
         return selection;
     }
 
-    /** The time range and its steps. */
+    /** Returns the time range and the steps in which this population is counted. */
     public CountPlan plan() {
         return plan;
     }
 
+    /** Returns the sources that hold this population's traces. */
     public CountedRange range() {
         return range;
     }
 
-    /** The traces that it has. */
+    /**
+     * Returns the traces that the filter selects, and tests the filter if that has not happened
+     * yet.
+     */
     public SelectedTraces choice() throws InterruptedException {
         if (choice == null && selection.isEverything()) {
             choice = undecided();
@@ -220,7 +238,8 @@ public final class Population {
                                                 error.span().service(), error.span().operation()))
                         .forEach(all.unsure::add);
             }
-            // A message may have waited in its queue for longer than the parts were looked for.
+            // A message may have waited in its queue for so long that its producer lies outside the
+            // time that was searched for fragments.
             all.mayLackRoots |=
                     !range.hasFullReach()
                             && trace.top().kind() == SpanKind.CONSUMER
@@ -229,17 +248,17 @@ public final class Population {
         }
     }
 
-    /** How many stored traces each selected split trace stands for. */
+    /** Returns how many stored traces each selected split trace represents. */
     public static double splitWeight(SelectedTraces choice) {
         return choice.splitWeight() / choice.extent().share();
     }
 
-    /** Whether all its traces were read, and the filter was tested on each. */
+    /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
         return splitWeight(choice()) == 1;
     }
 
-    /** Whether its counts are exact, and no span is known to count twice. */
+    /** Returns whether the counts are exact and no duplicate spans were detected. */
     public boolean isCertain() throws InterruptedException {
         return isExact() && repeats() == 0;
     }
@@ -248,22 +267,28 @@ public final class Population {
         return range.listed().orphans().repeats();
     }
 
-    /** Its traces and requests. */
+    /** Returns the counts of traces and requests. */
     public CountTable countTable() throws InterruptedException {
         return counts().countTable;
     }
 
-    /** Its traces by the strata of a sample. */
+    /** Returns the number of traces in each sampling stratum. */
     public StratumSizes strata() throws InterruptedException {
         return counts().strata;
     }
 
-    /** Whether a request without a root may be the rest of one that began before the range. */
+    /**
+     * Returns whether a trace without a root may be the rest of a request that began before the
+     * range.
+     */
     public boolean mayLackRoots() throws InterruptedException {
         return counts().mayLackRoots;
     }
 
-    /** Its errors. Without a filter, all are counted even where only a sample of the traces is. */
+    /**
+     * Returns the error counts. Without a filter, all errors are counted, even if the range is so
+     * large that the other traces are sampled.
+     */
     public ErrorCounts errors() throws InterruptedException {
         return ofErrors().counts().errors;
     }
@@ -281,17 +306,22 @@ public final class Population {
         return errorsOfAll;
     }
 
-    /** Whether errors may be missing from {@link #errors}, or be counted under other keys. */
+    /**
+     * Returns whether errors may be missing from {@link #errors}, or be counted under coarser keys.
+     */
     public boolean mayLackErrors() throws InterruptedException {
         return !ofErrors().isCertain() || errors().isCut();
     }
 
-    /** Whether the errors of an operation were guessed in some split traces. */
+    /** Returns whether the operation has errors in split traces whose outcome is only a guess. */
     public boolean isUnsureOf(Operation operation) throws InterruptedException {
         return ofErrors().counts().unsure.contains(operation);
     }
 
-    /** Its spans by operation. Without a filter, these are the sums that blocks have stored. */
+    /**
+     * Returns the span counts by operation. Without a filter, these are the precomputed counts that
+     * blocks have stored.
+     */
     public CountTable operations() throws InterruptedException {
         if (operations == null && selection.isEverything()) {
             operations = session.sums(plan.of(Kind.ENTRY, Kind.INNER));
@@ -301,7 +331,7 @@ public final class Population {
         return operations;
     }
 
-    /** The series of its routes, in steps of a length. */
+    /** Returns the time series of the population's routes, in steps of {@code stepSeconds}. */
     public SeriesList routes(int stepSeconds) throws InterruptedException {
         SeriesList routes = session.newSeriesList(stepSeconds);
         range.ask(
@@ -315,7 +345,7 @@ public final class Population {
         return routes;
     }
 
-    /** The calls of its services, and their requests. */
+    /** Counts the calls between the population's services, and the requests to each service. */
     public CallCounts calls() throws InterruptedException {
         return countSpans(operations == null && !selection.isEverything(), true);
     }
@@ -346,7 +376,7 @@ public final class Population {
         return calls;
     }
 
-    /** Whether some traces have a sampling threshold, as far as they were counted. */
+    /** Returns whether any of the traces counted so far was sampled before it was stored. */
     public boolean isWeighted() throws InterruptedException {
         double read = operations != null && selection.isEverything() ? 1 : splitWeight(choice());
         boolean ofSpans = operations != null && hasThresholds(operations, read);
@@ -356,14 +386,18 @@ public final class Population {
                                 || (isExact() && counts.errors.isWeighted())));
     }
 
-    /** Whether a stratum has a weight above that of the traces that were read. */
+    /**
+     * Returns whether any count has a weight above {@code read}, the weight that comes from reading
+     * only a share of the traces. A higher weight means sampling before storage.
+     */
     static boolean hasThresholds(CountTable countTable, double read) {
         return countTable.tallies().keySet().stream()
                 .anyMatch(one -> one.adjustedCount() > 1.001 * read);
     }
 
     /**
-     * Runs a search on some of its traces that have spans of a service, by the full name of that.
+     * Runs a search on a sample of up to {@code traces} traces that have spans of a service. {@code
+     * service} is the service's full name.
      */
     public List<TraceMatch> searchAmongThoseOf(String service, Selection search, int traces)
             throws InterruptedException {
@@ -374,12 +408,17 @@ public final class Population {
                         .toList();
     }
 
-    /** Whether it has so few traces that a search may join all the split ones. */
+    /**
+     * Returns whether the range has so few traces that a search can afford to join all split ones.
+     */
     public boolean isSmall() {
         return range.isSmall();
     }
 
-    /** What could not be read so far, and why figures are estimates. */
+    /**
+     * Returns the warnings for the user: which data could not be read so far, and why figures are
+     * estimates.
+     */
     public List<String> warnings() throws InterruptedException {
         List<String> warnings = new ArrayList<>(session.unreadable());
         if (choice().extent().share() < 1) {

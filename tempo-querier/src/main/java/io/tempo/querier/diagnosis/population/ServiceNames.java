@@ -9,11 +9,18 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** Shortens the full names of services for a report, in the same way whichever traces it has. */
+/**
+ * Shortens the full names of services for a report. A service gets the same short name whichever
+ * traces the report covers.
+ */
 public final class ServiceNames {
     private ServiceNames() {}
 
-    /** Asks for all services of the selection's time only if some of these have a namespace. */
+    /**
+     * Returns a function that shortens service names. If any of the {@code named} services has a
+     * namespace, it first looks up all services of the time range, so that short names are
+     * unambiguous.
+     */
     public static UnaryOperator<String> of(Population population, Set<String> named)
             throws InterruptedException {
         Set<String> services = new HashSet<>(named);

@@ -14,9 +14,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides which of the traces that may be split a filter selects. Most filters select a trace if
- * they select any of its parts. For one that relates spans, the parts only show which traces can
- * match, and a bounded number of these is read and tested. For one thread.
+ * Decides which split traces a filter selects. Most filters select a trace if they match any one of
+ * its fragments. A filter that relates spans, such as {@code {a} >> {b}}, may match only across
+ * fragments. Then the fragments just narrow down the candidates, and a bounded number of candidates
+ * is read and tested. Not thread-safe.
  */
 final class SplitTraceFilter {
     private static final int MAX_FRAGMENT_FILTERS = 3;
@@ -25,13 +26,16 @@ final class SplitTraceFilter {
     private final JoinedSplitTraces joined;
     private final boolean relatesSpans;
 
-    /** The filter itself, and then filters that some part of each of its traces passes. */
+    /**
+     * The filter itself, followed by simpler filters that some fragment of every matching trace
+     * must pass.
+     */
     private final List<String> tests = new ArrayList<>();
 
-    /** By trace, a bit for each test that a part passes. */
+    /** For each trace, bit {@code i} is set if one of its fragments passes test {@code i}. */
     private final byte[] passed;
 
-    /** By trace, the halves of its id; only if the filter relates spans. */
+    /** For each trace, the two halves of its id. Empty unless the filter relates spans. */
     private final long[] ids;
 
     SplitTraceFilter(Selection selection, JoinedSplitTraces joined) {
@@ -46,12 +50,15 @@ final class SplitTraceFilter {
         }
     }
 
-    /** The question that counts the whole traces, and tests the parts of the others. */
+    /**
+     * Returns the query that counts the unsplit traces and runs the tests on the fragments of split
+     * ones.
+     */
     CountTraces question(SelectedTraces undecided, CountPlan plan) {
         return new CountTraces(undecided, plan, tests, relatesSpans);
     }
 
-    /** Takes the list in an answer to the {@link #question}. */
+    /** Records the test results that one job returned for {@link #question}. */
     void add(PackedColumns list) {
         for (int row = 0; row < list.rows(); row++) {
             int trace = joined.find(list.get(CountTraces.KEY, row));
@@ -65,7 +72,10 @@ final class SplitTraceFilter {
         }
     }
 
-    /** The choice with its selected split traces, once all answers are there. */
+    /**
+     * Returns the selection with its split traces decided. Call it after the results of all jobs
+     * were added.
+     */
     SelectedTraces decide(SelectedTraces undecided, DiagnosisSession session)
             throws InterruptedException {
         HashIndex selected = new HashIndex(0);

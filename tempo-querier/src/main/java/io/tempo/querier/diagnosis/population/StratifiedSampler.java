@@ -31,30 +31,44 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Draws traces of a population with their call trees. Each trace is in one stratum, that of its
- * error or of its root, so its weight is a count divided by a count. For one thread.
+ * Draws a stratified sample of a population's traces, with their call trees. Each trace belongs to
+ * one stratum: that of its first error, or else that of its root operation. Small strata are
+ * sampled at a higher rate, so that rare errors appear. If 30 of a stratum's 600 traces are drawn,
+ * each gets the weight 20. Not thread-safe.
  */
 public final class StratifiedSampler {
-    /** So many are drawn of all traces alike. */
+    /**
+     * The number of traces to sample uniformly from all traces, before small strata get extra ones.
+     */
     private static final int TRACES = 1000;
 
-    /** Enough to confirm a change of an error, and of a rare operation. */
+    /**
+     * The traces to sample for each error, enough to confirm that it changed. The next constant
+     * does the same for a rare root operation.
+     */
     private static final int TRACES_PER_ERROR = 30;
 
     private static final int TRACES_PER_ROOT = 12;
 
-    /** The further traces of all errors together, and likewise those of all roots. */
+    /**
+     * Limits the extra traces for all errors together. The same limit applies separately to all
+     * root operations.
+     */
     private static final int FURTHER_TRACES = 1200;
 
     /**
-     * Where strata are many, the largest get at least so many, and the others none of their own.
+     * If there are many strata, the largest still get this many traces each, and the rest are
+     * sampled only at the uniform rate.
      */
     private static final int LEAST_TRACES = 4;
 
-    /** A stratum from which fewer are expected may get none, so it has the weight of its rate. */
+    /**
+     * If fewer traces than this are expected from a stratum, it may get none by chance. Its traces
+     * are then weighted by the inverse of the rate, rather than by the number drawn.
+     */
     private static final int RELIABLE_TRACES = 8;
 
-    /** Fewer traces are drawn if they would have more spans. */
+    /** Limits the spans in a sample. Fewer traces are drawn if traces are large. */
     private static final int MAX_SPANS = 300_000;
 
     private static final int MIN_TRACES = 50;
@@ -65,14 +79,15 @@ public final class StratifiedSampler {
     private final Map<Long, Double> counts;
     private final SamplingRates rates;
 
-    /** The parts of a drawn trace. */
+    /** A sampled trace, with its fragments and the sources that hold them. */
     private record Drawn(
             TraceId id, List<CallTreeBuilder.Fragment> fragments, Set<Object> sources) {}
 
     /**
-     * Prepares a sample.
+     * Computes the sampling rates for a population.
      *
-     * @param favoured strata of errors that get their traces however many others there are
+     * @param favoured error strata that get their full number of traces, however many other strata
+     *     there are
      */
     public StratifiedSampler(Population population, Set<Long> favoured)
             throws InterruptedException {
@@ -122,7 +137,7 @@ public final class StratifiedSampler {
         return new SamplingRates(byStratum);
     }
 
-    /** The drawn traces, in a random order. */
+    /** Draws the sample, and returns its traces in a pseudo-random order. */
     public List<WeightedTrace> draw() throws InterruptedException {
         Map<Long, Drawn> drawn = new HashMap<>();
         long[] bytes = {0};
@@ -198,7 +213,7 @@ public final class StratifiedSampler {
         }
     }
 
-    /** By key, how many stored traces each drawn one stands for. */
+    /** Returns how many stored traces each sampled trace represents, by trace key. */
     private Map<Long, Double> weightsOf(Map<Long, CountedTrace> traces) {
         Map<Long, Double> stored = new HashMap<>();
         counts.forEach(
