@@ -8,22 +8,26 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Tells the traces whose spans are still arriving, or were lost. Each service exports its spans on
- * its own, so the newest traces lack some, and an error would seem to begin in the call that only
- * passes it on.
+ * Recognizes traces whose spans are still arriving, or were lost. Each service exports its spans
+ * independently, so the newest traces lack some. An error would then seem to begin in a call that
+ * only passes it on from a callee whose span is missing.
  */
 public final class IncompleteTraces {
 
-    /** SDKs export every five seconds, and collectors add their own delay. */
+    /**
+     * A trace that ended less than this long ago may still receive spans. SDKs export every five
+     * seconds, and collectors add their own delay.
+     */
     private static final Duration ARRIVAL = Duration.ofSeconds(30);
 
     private static final Duration BACKLOG = Duration.ofMinutes(5);
 
-    /** Up to this share of spans is taken to be lost, as in a restart. */
+    /** Up to this share of spans is assumed to get lost, for example in a restart. */
     private static final double LOST_SHARE = 0.05;
 
     private final long recentMillis;
 
+    /** Creates an instance that measures the age of traces from {@code now}. */
     public IncompleteTraces(Instant now) {
         this.recentMillis = now.minus(ARRIVAL).toEpochMilli();
     }
@@ -33,28 +37,33 @@ public final class IncompleteTraces {
     }
 
     /**
-     * Whether the errors of calls without a callee are taken to be passed on, since other traces
-     * show such calls to do so. In an old trace that seems complete, the error may be the call's
-     * own, unless it is far more often passed on.
+     * Returns whether the errors of calls without a callee span were probably passed on from a
+     * callee whose span is missing. That requires other traces to show the same call passing errors
+     * on. If the error also occurs in old traces that seem complete, it counts as the call's own,
+     * unless it is passed on far more often.
      */
     public boolean isPassedOn(ErrorTally withoutCallee, double passedOn) {
         return passedOn > 0
                 && withoutCallee.completeBefore(recentMillis / 1000) <= LOST_SHARE * passedOn;
     }
 
-    /** Whether a part of a trace may still wait in a collector that has a backlog. */
+    /**
+     * Returns whether a trace is so recent that some of its spans may still wait in a collector
+     * with a backlog.
+     */
     public boolean mayLackParts(TraceMatch trace) {
         return Figures.unixMillis(endNanos(trace)) >= recentMillis - BACKLOG.toMillis();
     }
 
-    /** Whether a trace is recent, and the parent of some span is missing. */
+    /** Returns whether a trace is recent and lacks the parent of some span. */
     private boolean lacksParent(TraceMatch trace) {
         return isRecent(trace) && trace.details().request().getIncomplete();
     }
 
     /**
-     * The traces whose calls can be compared. Once some recent traces lack a parent, others lack a
-     * callee, which does not show; so all from then on are left out, unless they are most.
+     * Returns the traces that are old enough for their calls to be compared. If a recent trace
+     * lacks a parent span, others of that age probably lack a callee span, which cannot be seen. So
+     * all traces from that one on are left out, unless they are the majority.
      */
     public List<WeightedTrace> settled(List<WeightedTrace> traces) {
         long firstFragment =

@@ -6,36 +6,41 @@ import io.tempo.querier.diagnosis.count.ListMatchingTraces;
 import java.util.function.UnaryOperator;
 
 /**
- * What a span does, as far as it is the same in every request.
+ * What a span does, without the details that vary between requests.
  *
- * @param service the full name
- * @param peer whom the span calls: a service if {@code isEdge}, else a host or ""
+ * @param service the full name of the service
+ * @param peer what the span calls: a service if {@code isEdge}, and otherwise a host or ""
  * @param isEdge whether the peer has spans of its own, so that this span's self time is spent
  *     between the two services
  */
 public record Operation(String service, String name, String peer, boolean isEdge) {
 
-    /** A span that calls nobody, or whose peer does not matter. */
+    /** Creates an operation that calls nothing, or whose peer does not matter. */
     public Operation(String service, String name) {
         this(service, name, "", false);
     }
 
+    /** Returns the operation of an entry in a call tree, without its peer. */
     public static Operation of(TraceCall call) {
         return new Operation(call.getServiceName(), call.getName());
     }
 
-    /** With other names for its services. */
+    /**
+     * Returns a copy in which the full names of services are replaced by the names that are shown.
+     */
     public Operation shown(UnaryOperator<String> services) {
         return new Operation(
                 services.apply(service), name, isEdge ? services.apply(peer) : peer, isEdge);
     }
 
-    /** The hash by which rows are asked for its spans, whomever they call. */
+    /**
+     * Returns the hash by which queries on index rows identify this operation. It ignores the peer.
+     */
     public long hash() {
         return ListMatchingTraces.hashOf(service, name);
     }
 
-    /** Such as "cart GET /cart" or "payment POST to bank:443". */
+    /** Returns the operation as text, such as "cart GET /cart" or "payment POST to bank:443". */
     public String text() {
         return (service + " " + name).strip() + (peer.isEmpty() ? "" : " to " + peer);
     }

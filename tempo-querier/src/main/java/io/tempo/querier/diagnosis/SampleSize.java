@@ -5,13 +5,14 @@ import io.tempo.querier.diagnosis.count.Count;
 import java.util.Collection;
 
 /**
- * How many traces an answer rests on.
+ * Tells how many traces a report is based on.
  *
- * @param traces those that were examined
- * @param total those that match; an estimate if {@code sampled}
+ * @param traces the number of traces that were examined
+ * @param total the number of all matching traces; an estimate if {@code sampled}
  */
 public record SampleSize(int traces, long total, boolean sampled) {
 
+    /** Returns the size of a sample, with the sum of its weights as the total. */
     public static SampleSize of(Collection<WeightedTrace> traces) {
         double total = traces.stream().mapToDouble(WeightedTrace::weight).sum();
         boolean isSampled = Math.round(total) > traces.size();

@@ -23,21 +23,21 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The traces that a query finds in a time range.
+ * A TraceQL filter and a time range, which together select the traces of a diagnosis.
  *
  * @param query a TraceQL search
- * @param startSeconds first second; unix time
- * @param endSeconds last second
+ * @param startSeconds the first second of the range, in Unix time
+ * @param endSeconds the last second of the range, inclusive
  */
 public record Selection(String query, long startSeconds, long endSeconds) {
 
     private static final String ALL = "{ }";
 
     /**
-     * The selection of a query as a user wrote it; a blank one selects all traces. Its hints are
-     * left out.
+     * Returns the selection for a query as a user wrote it. A blank query selects all traces. Query
+     * hints are dropped.
      *
-     * @throws TraceQlException if it is not a valid search
+     * @throws TraceQlException if the text is not a valid search
      */
     public static Selection of(String text, long startSeconds, long endSeconds) {
         if (text.isBlank()) {
@@ -56,17 +56,21 @@ public record Selection(String query, long startSeconds, long endSeconds) {
         return new Selection(isAll ? ALL : body, startSeconds, endSeconds);
     }
 
-    /** The spans that pass a filter, such as <code>{ status = error }</code>, in these traces. */
+    /**
+     * Returns a query for the spans in the selected traces that pass a filter, such as <code>
+     * { status = error }</code>.
+     */
     public Selection spans(String filter) {
         return spans(filter, "");
     }
 
     /**
-     * The same with more stages. No stage may follow an operator between pipelines, so the spans of
-     * a query that has stages of its own stay in the result.
+     * Returns a query for the spans in the selected traces that pass a filter, followed by more
+     * pipeline stages. TraceQL allows no stage after an operator between pipelines. So if this
+     * selection's query has stages of its own, its spans stay in the result.
      *
-     * @param stages "", or each after a {@code |}
-     * @throws TraceQlException if the query cannot be an operand
+     * @param stages "", or stages that each begin with {@code |}
+     * @throws TraceQlException if this selection's query cannot be combined with another
      */
     public Selection spans(String filter, String stages) {
         if (isEverything()) {
@@ -85,13 +89,20 @@ public record Selection(String query, long startSeconds, long endSeconds) {
                         + " { … } | count() > 1");
     }
 
-    /** Likewise among the spans that the query itself keeps, if a stage can follow it. */
+    /**
+     * Returns a query that applies a filter and more stages only to the spans that this selection's
+     * query keeps. If no stage can follow that query, it falls back to {@link #spans(String,
+     * String)}.
+     */
     public Selection keptSpans(String filter, String stages) {
         String piped = query + " | " + filter + stages;
         return parses(piped) ? withQuery(piped) : spans(filter, stages);
     }
 
-    /** The TraceQL condition that any of those of some things holds; not for none. */
+    /**
+     * Returns a TraceQL condition that holds if the condition of any of the things holds. The
+     * collection must not be empty.
+     */
     public static <T> String anyOf(Collection<T> things, Function<T, String> condition) {
         return things.stream()
                 .map(condition)
@@ -108,7 +119,10 @@ public record Selection(String query, long startSeconds, long endSeconds) {
         }
     }
 
-    /** All traces in and near the time of an extent. */
+    /**
+     * Selects all traces in a range, and in the margin around it in which fragments of split traces
+     * are looked for.
+     */
     public static Selection around(TraceRange extent) {
         return new Selection(
                 ALL,
@@ -116,88 +130,109 @@ public record Selection(String query, long startSeconds, long endSeconds) {
                 Math.min(CountPlan.MAX_SECOND, extent.endSecond() + extent.reachSeconds()));
     }
 
-    /** The selection as a search with details; nothing can be added to that. */
+    /**
+     * Returns this selection with a hint that asks for details of each trace. Nothing can be
+     * appended to the resulting query.
+     */
     public Selection with(DetailsHint details) {
         return withQuery(query + " with (" + details.text() + ")");
     }
 
-    /** Another query in the same time. */
+    /** Returns a selection with another query and the same time range. */
     public Selection withQuery(String other) {
         return new Selection(other, startSeconds, endSeconds);
     }
 
-    /** The same query from one second to another. */
+    /** Returns a selection with the same query and another time range, in Unix seconds. */
     public Selection during(long start, long end) {
         return new Selection(query, start, end);
     }
 
-    /** An axis with the steps of its census. */
+    /**
+     * Returns a time axis for a metrics query that covers this time range in steps of {@code
+     * stepSeconds}.
+     */
     public TimeAxis axis(long stepSeconds) {
         long step = TimeUnit.SECONDS.toNanos(stepSeconds);
         long end = nanos().min() + step * Math.ceilDiv(seconds(), stepSeconds);
         return new TimeAxis(nanos().min(), end, step, true);
     }
 
-    /** An axis with one interval for its whole time. */
+    /** Returns a time axis for a metrics query that has one interval for the whole time range. */
     public TimeAxis instant() {
         return TimeAxis.instant(nanos().min(), nanos().max() + 1);
     }
 
-    /** All traces in the same time. */
+    /** Returns the selection of all traces in the same time range. */
     public Selection everything() {
         return new Selection(ALL, startSeconds, endSeconds);
     }
 
-    /** Whether the query selects all traces. */
+    /** Returns whether the query selects all traces. */
     public boolean isEverything() {
         return query.equals(ALL);
     }
 
-    /** Whether it selects a trace exactly if it selects one of its parts. */
+    /**
+     * Returns whether the query matches a split trace exactly if it matches one of its fragments,
+     * so that they need not be joined to test it.
+     */
     public boolean isDecidedByFragments() {
         return SpanRelations.isDecidedByParts(TraceQl.parseAndValidate(query));
     }
 
-    /** At least one query, each of which finds some part of each of its traces. */
+    /**
+     * Returns one or more queries that serve as necessary conditions: each matches some fragment of
+     * every selected trace.
+     */
     public List<String> ofFragments() {
         List<Pipeline> filters = SpanRelations.partFilters(TraceQl.parseAndValidate(query));
         return filters.isEmpty() ? List.of(ALL) : filters.stream().map(Pipeline::text).toList();
     }
 
-    /** What the block of some part of each of its traces meets. */
+    /**
+     * Returns a condition for skipping blocks: every selected trace has a fragment in a block that
+     * meets it.
+     */
     public Condition ofSomeFragment() {
         String filter = isDecidedByFragments() ? query : ofFragments().getFirst();
         return Conditions.of(TraceQl.parseAndValidate(filter));
     }
 
-    /** Its first and last nanosecond. */
+    /** Returns the first and the last nanosecond of the time range. */
     public Bounds nanos() {
         return new Bounds(
                 TimeUnit.SECONDS.toNanos(startSeconds),
                 TimeUnit.SECONDS.toNanos(endSeconds + 1) - 1);
     }
 
-    /** The plan that counts some kinds in its time. */
+    /**
+     * Returns a plan to count the given kinds in this time range, in steps of {@code stepSeconds}.
+     */
     public CountPlan plan(long stepSeconds, Stratum.Kind... kinds) {
         return new CountPlan(startSeconds, endSeconds, stepSeconds, Set.of(kinds));
     }
 
-    /** The same query in so many seconds before this time. */
+    /**
+     * Returns a selection with the same query for the {@code seconds} just before this time range.
+     */
     public Selection before(long seconds) {
         return during(Math.max(0, startSeconds - seconds), Math.max(0, startSeconds - 1));
     }
 
-    /** The length of the time range; at least 1. */
+    /** Returns the length of the time range in seconds; at least 1. */
     public long seconds() {
         return Math.max(1, endSeconds - startSeconds);
     }
 
-    /** Whether a metrics function can follow {@link #spans}. */
+    /**
+     * Returns whether a metrics function can be appended to the query that {@link #spans} returns.
+     */
     public boolean canBeCounted() {
         return parses("((" + query + ") && { }) | { } | count_over_time()");
     }
 
-    /** Whether the time ranges share more than a boundary. */
+    /** Returns whether the two time ranges share more than a boundary. */
     public boolean overlaps(Selection other) {
         return startSeconds < other.endSeconds && other.startSeconds < endSeconds;
     }

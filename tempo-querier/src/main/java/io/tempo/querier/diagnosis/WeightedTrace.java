@@ -9,36 +9,43 @@ import io.tempo.core.tempopb.TraceCall;
 import java.util.List;
 
 /**
- * A trace of a sample.
+ * A sampled trace with its weight.
  *
- * @param weight how many requests it stands for: stored ones that were not drawn, and those that
- *     were dropped by sampling before they were stored
- * @param key its key in rows
- * @param sources the keys of the places that have its parts
+ * @param weight how many requests the trace represents, including stored ones that were not drawn
+ *     and ones that sampling dropped before storage
+ * @param key the hash of the trace's id and tenant, which identifies it in queries on index rows
+ * @param sources the keys of the sources (blocks, segments or partitions) that hold its fragments
  */
 public record WeightedTrace(TraceMatch trace, double weight, long key, List<Object> sources) {
+    /** Returns the trace id. */
     public TraceId id() {
         return trace.traceId();
     }
 
+    /** Returns the trace's outcome, errors and call tree. */
     public TraceDetails details() {
         return trace.details();
     }
 
+    /** Returns the entries of the trace's call tree, with parents before their children. */
     public List<TraceCall> calls() {
         return details().calls();
     }
 
-    /** The stored requests that it stands for. */
+    /**
+     * Returns how many stored traces this trace represents, not counting those that were dropped
+     * before storage.
+     */
     public double stored() {
         return weight / details().adjustedCount();
     }
 
+    /** Returns the outcome of the request, such as failed or handled. */
     public Outcome outcome() {
         return trace.details().outcome();
     }
 
-    /** The operation of the root; if that is missing, of the top span. */
+    /** Returns the operation of the root span, or of the topmost span if the root is missing. */
     public Operation root() {
         return new Operation(trace.topService(), trace.topOperation());
     }

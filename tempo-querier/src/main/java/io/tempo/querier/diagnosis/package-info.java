@@ -1,16 +1,18 @@
 /**
- * The diagnosis draws conclusions from many traces, so that the web UI, the command line and MCP
- * agree. It counts every trace that a query selects, and reads a sample of them only to explain
- * what it has counted. Its public records are the JSON of the API, but nothing here knows HTTP.
+ * The diagnosis draws conclusions from many traces on the server, so that the web UI, the command
+ * line and MCP agree. It counts every trace that a query selects, and reads a sample of them only
+ * to explain the counts. Its public records are the JSON of the API, but it does not deal with
+ * HTTP.
  *
- * <p>This package has the values that all parts share. The parts are, from the bottom up:
+ * <p>This package has the values that all subpackages share. From the bottom up, these are:
  *
  * <ul>
- *   <li>{@code count}: the queries that jobs run on the rows of an index, and their results.
- *   <li>{@code population}: the traces behind one answer, and samples of them.
+ *   <li>{@code count}: the queries that jobs run on the rows of an index (its per-trace, per-error
+ *       and per-span summaries), and their results.
+ *   <li>{@code population}: the traces that one report covers, and samples of them.
  *   <li>{@code statistics}: the tests that tell a change from chance.
  *   <li>{@code requests}: the counts of requests by time and duration.
- *   <li>{@code errors}: the groups of errors, and who is hit by each.
+ *   <li>{@code errors}: the groups of errors, and who is affected by each.
  *   <li>{@code changes}: what differs between the current traces and a baseline.
  *   <li>{@code incident}: the faults in a time range, and {@code alert}, which sends them to an
  *       Alertmanager.

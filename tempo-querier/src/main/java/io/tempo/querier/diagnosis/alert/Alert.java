@@ -5,18 +5,19 @@ import io.tempo.core.model.TenantId;
 import java.time.Instant;
 
 /**
- * An alert as it is sent.
+ * An alert in the form in which it is sent to Alertmanager.
  *
  * @param latest the incident as it was last seen
- * @param endsAt the end of the incident, or the time at which the alert expires
+ * @param endsAt the end of the incident or, if it is ongoing, the time at which the alert expires
  */
 record Alert(Labels labels, Poll.Observation latest, Instant startsAt, Instant endsAt) {
 
-    /** What identifies an alert in Alertmanager, whoever sends it. */
+    /** The labels that identify an alert in Alertmanager, whichever process sends it. */
     record Labels(TenantId tenant, String service, String kind, String cause) {
 
         static Labels of(TenantId tenant, Poll.Observation incident) {
-            // Errors become "failing" with age, so two senders may see either kind.
+            // An incident of errors turns into "failing" as it ages. Use one label for both, so
+            // that two senders agree.
             String kind = incident.isFailing() ? "errors" : incident.kind();
             return new Labels(tenant, incident.service(), kind, incident.cause());
         }

@@ -36,9 +36,9 @@ final class Alertmanager implements AutoCloseable {
     private final HttpPoster poster;
 
     /**
-     * Makes no connection yet.
+     * Creates a client, without connecting yet.
      *
-     * @throws IOException naming the key that cannot be used
+     * @throws IOException if the configuration is invalid; the message names the key
      */
     Alertmanager(AlertmanagerConfig config) throws IOException {
         url = route(config.url().value());
@@ -71,9 +71,9 @@ final class Alertmanager implements AutoCloseable {
     }
 
     /**
-     * Posts alerts once.
+     * Posts alerts, without retrying.
      *
-     * @throws IOException if they were not accepted
+     * @throws IOException if Alertmanager did not accept them
      */
     void post(List<Alert> alerts, Optional<IncidentLinks> links) throws IOException {
         ArrayNode body = JsonNodeFactory.instance.arrayNode();
@@ -89,7 +89,8 @@ final class Alertmanager implements AutoCloseable {
                     cause.getMessage() == null
                             ? cause.getClass().getSimpleName()
                             : cause.getMessage();
-            // Netty names the connection, whose changing id would make each failure a new one.
+            // Remove Netty's connection id from the message. It changes each time, so a repeated
+            // failure would look like a new one.
             throw new IOException(url + ": " + reason.replaceAll("\\[id: 0x[^]]*] ?", ""), e);
         }
         if (!status.isSuccess()) {

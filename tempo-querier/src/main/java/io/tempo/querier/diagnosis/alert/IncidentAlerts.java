@@ -24,12 +24,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Looks for the incidents of all tenants, and sends them to an Alertmanager. Looking and sending
- * have a thread each, so that neither waits for the other. Thread-safe.
+ * Polls for the incidents of all tenants, and sends them to an Alertmanager as alerts. Polling and
+ * sending each have their own thread, so that neither waits for the other. Thread-safe.
  */
 public final class IncidentAlerts implements AutoCloseable {
 
-    /** As many as Prometheus sends at a time. */
+    /** The most alerts in one request. Prometheus uses the same batch size. */
     private static final int ALERTS_PER_REQUEST = 64;
 
     private final Alertmanager alertmanager;
@@ -42,15 +42,16 @@ public final class IncidentAlerts implements AutoCloseable {
     private final PeriodicTask sending;
     private final Map<TenantId, TenantAlerts> alerts = new ConcurrentHashMap<>();
 
-    /** How long the last round of looks took. Only the looking thread uses it. */
+    /** How long the last round of polls took. Only the polling thread uses this field. */
     private Duration lastRound = Duration.ZERO;
 
     /**
-     * Where incidents are found. The suppliers are called in the background, and must not block.
+     * Where incidents are found. The suppliers are called from background threads, and must not
+     * block.
      *
-     * @param endCutoff a search ends at least so long before the present
-     * @param tenants those to look at now
-     * @param links empty if there is no web UI
+     * @param endCutoff a search ends at least this long before the present
+     * @param tenants supplies the tenants to poll now
+     * @param links supplies the links to the web UI; empty if there is no web UI
      */
     public record Source(
             QueryFrontend frontend,
@@ -59,9 +60,9 @@ public final class IncidentAlerts implements AutoCloseable {
             Supplier<Optional<IncidentLinks>> links) {}
 
     /**
-     * Does nothing until it is started.
+     * Creates the sender, which does nothing until {@link #start} is called.
      *
-     * @throws IOException naming the key that cannot be used
+     * @throws IOException if the configuration is invalid; the message names the key
      */
     public IncidentAlerts(
             AlertmanagerConfig config, Source source, Clock clock, MeterRegistry metrics)
@@ -94,24 +95,25 @@ public final class IncidentAlerts implements AutoCloseable {
     }
 
     /**
-     * Checks the address and the files of a configuration, and makes no connection.
+     * Validates the address and the files of a configuration, without connecting.
      *
-     * @throws IOException naming the key that cannot be used
+     * @throws IOException if the configuration is invalid; the message names the key
      */
     public static void check(AlertmanagerConfig config) throws IOException {
         new Alertmanager(config).close();
     }
 
-    /** Looks once in each interval, for the first time after one. */
+    /** Starts polling once in each interval. The first poll happens after one interval. */
     public void start(Duration interval) {
-        // A round that overruns is still followed by a pause, in which other queries get a turn.
+        // Pause even after a round that overran its interval, so that other queries get a turn.
         Duration pause = interval.dividedBy(6);
         looking.start(
                 () -> {
                     Duration rest = interval.minus(lastRound);
                     return rest.compareTo(pause) > 0 ? rest : pause;
                 });
-        // Each look wakes the sender. Its own interval renews the alerts while looks are slow.
+        // Each poll wakes the sender. The sender's own interval renews the alerts when polls are
+        // slow.
         sending.start(interval.plus(pause));
     }
 
@@ -120,7 +122,8 @@ public final class IncidentAlerts implements AutoCloseable {
         Set<TenantId> current = source.tenants().get();
         alerts.entrySet()
                 .removeIf(one -> one.getValue().isEmpty() && !current.contains(one.getKey()));
-        // In a fixed order, so that a lasting problem has the same words, and is logged once.
+        // Poll in a fixed order, so that a lasting problem always gives the same message and is
+        // logged only once.
         Set<TenantId> tenants = new TreeSet<>(Comparator.comparing(TenantId::value));
         tenants.addAll(current);
         tenants.addAll(alerts.keySet());
@@ -138,17 +141,18 @@ public final class IncidentAlerts implements AutoCloseable {
         }
     }
 
-    /** Returns why the look failed or was partial, if it was. */
+    /** Polls one tenant. Returns the reason if the poll failed or was incomplete. */
     private Optional<String> pollTenant(TenantId tenant) throws InterruptedIOException {
         Instant now = clock.instant();
         boolean isFirst = !alerts.containsKey(tenant);
         TenantAlerts own = alerts.computeIfAbsent(tenant, TenantAlerts::new);
-        // A process that has restarted must find the old incidents whose alerts it was sending.
+        // The first poll looks far back, since after a restart it must find the old incidents whose
+        // alerts were firing.
         Instant from = isFirst ? now.minus(TenantAlerts.LONGEST_RANGE) : own.rangeStart(now);
         try {
             Poll poll = search.poll(tenant, from, now);
             own.update(poll, clock.instant());
-            // A sighting must not wait for the looks at other tenants.
+            // Send this tenant's alerts now, without waiting for the polls of other tenants.
             if (!own.isEmpty()) {
                 sending.wake();
             }
@@ -181,7 +185,10 @@ public final class IncidentAlerts implements AutoCloseable {
         }
     }
 
-    /** Sends no ends: the incidents go on, and another process may be sending them. */
+    /**
+     * Stops polling and sending. It does not resolve the alerts: the incidents go on, and another
+     * process may be sending them.
+     */
     @Override
     public void close() {
         looking.close();

@@ -6,10 +6,10 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Makes the addresses of incidents in the web UI.
+ * Builds links to incidents in the web UI.
  *
- * @param externalUrl what precedes {@code /ui/}, with or without a last slash
- * @param withTenant whether the UI must be told the tenant
+ * @param externalUrl the part of the URL before {@code /ui/}, with or without a trailing slash
+ * @param withTenant whether links must name the tenant
  */
 public record IncidentLinks(String externalUrl, boolean withTenant) {
 

@@ -19,10 +19,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Asks a query-frontend for the incidents of a tenant, as the first page does. Thread-safe. */
+/**
+ * Asks a query-frontend for the incidents of a tenant, in the same way as the web UI's start page.
+ * Thread-safe.
+ */
 final class IncidentSearch {
 
-    /** Tenants take turns, so one of them must not hold up the others for long. */
+    /**
+     * Limits one search. Tenants are polled in turn, so one must not hold up the others for long.
+     */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final QueryFrontend frontend;
@@ -33,7 +38,10 @@ final class IncidentSearch {
         this.endCutoff = endCutoff;
     }
 
-    /** Searches from a time up to the present. Blocks, and fails as a query does. */
+    /**
+     * Searches from {@code from} up to the present. Blocks, and fails in the same ways as any
+     * query.
+     */
     Poll poll(TenantId tenant, Instant from, Instant now) throws InterruptedException {
         CompletableFuture<Void> answered = new CompletableFuture<>();
         Caller caller = new Caller(List.of(tenant), () -> false, answered);
@@ -46,7 +54,7 @@ final class IncidentSearch {
                                             queries, now, DiagnosisSession.Limits.DEFAULT, false),
                                     from));
         } finally {
-            // The query's memory is reserved until then.
+            // Completing this future releases the memory that was reserved for the query.
             answered.complete(null);
         }
     }

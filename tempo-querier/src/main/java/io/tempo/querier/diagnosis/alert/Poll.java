@@ -8,14 +8,14 @@ import java.util.List;
  *
  * @param from the start of the time range
  * @param incidents the worst first
- * @param missing what could not be read; empty if the look is complete
+ * @param missing the data that could not be read; empty if the poll is complete
  */
 record Poll(Instant from, List<Observation> incidents, List<String> missing) {
 
     /**
-     * What an alert needs of an incident.
+     * An incident as one poll saw it, with the fields that an alert needs.
      *
-     * @param cause the part of the id that stays the same
+     * @param cause the part of the incident's id that stays the same when its start moves
      */
     record Observation(
             String id,
@@ -28,7 +28,10 @@ record Poll(Instant from, List<Observation> incidents, List<String> missing) {
             Instant end,
             boolean ongoing) {
 
-        /** Whether its requests have failed for as long as was looked back. */
+        /**
+         * Returns whether most requests have failed for as far back as was read, so that there is
+         * no baseline.
+         */
         boolean isFailing() {
             return kind.equals("failing");
         }

@@ -17,45 +17,61 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Decides which alerts of a tenant fire, end or are left to expire. Thread-safe. */
+/**
+ * Tracks the alerts of one tenant, and decides which of them fire, end, or are left to expire.
+ * Thread-safe.
+ */
 final class TenantAlerts {
 
-    /** A longer range has coarser steps, and so other incidents. */
+    /**
+     * The longest range that a poll searches. A longer range has coarser steps, and so would give
+     * different incidents.
+     */
     static final Duration LONGEST_RANGE = Duration.ofHours(6);
 
-    /** The finder also sees an ongoing incident that began before its range. */
+    /**
+     * The shortest range that a poll searches. It can be short, since a search also finds ongoing
+     * incidents that began before its range.
+     */
     static final Duration SHORTEST_RANGE = Duration.ofMinutes(5);
 
-    /** An alert outlives a few lost requests, or a restart of its sender. */
+    /**
+     * How long a sent alert stays active unless it is renewed. This is long enough to survive a few
+     * lost requests, or a restart of the sender.
+     */
     static final Duration LIFETIME = Duration.ofMinutes(5);
 
-    /** Alertmanager reports an expiry as an end, so alerts are renewed while looks fail. */
+    /**
+     * How long an alert is still renewed while polls fail. Without renewal it would expire, and
+     * Alertmanager would report the incident as resolved.
+     */
     static final Duration RENEWED_UNSEEN = Duration.ofHours(1);
 
     /**
-     * An alert is not sent while its sighting is between these ages. Another sender may have seen
-     * its end meanwhile, and it would fire again. It does not expire in this time.
+     * An alert is not sent while the age of its last observation is in this range. Another sender
+     * may have resolved it meanwhile, and sending it would make it fire again. The gap is too short
+     * for the alert to expire.
      */
     static final Range<Duration> STALE =
             Range.closed(Duration.ofSeconds(45), Duration.ofSeconds(150));
 
-    /** An end waits so long for Alertmanager to come back. */
+    /** How long the end of an alert is kept for retries while Alertmanager is unreachable. */
     static final Duration END_KEPT = Duration.ofHours(6);
 
     private final TenantId tenant;
 
-    /** By cause. */
+    /** The firing alerts, by the cause in their incident's id. */
     private final Map<String, Firing> firing = new LinkedHashMap<>();
 
-    /** The ends that Alertmanager has not accepted yet. */
+    /** The ends of alerts that Alertmanager has not accepted yet. */
     private final Map<Alert.Labels, Alert> ends = new LinkedHashMap<>();
 
     /**
-     * An alert whose end has not been seen.
+     * An alert whose incident has not been seen to end.
      *
-     * @param since a range must begin here to show the level before the incident
-     * @param seen when it was last found ongoing
-     * @param lost whether a complete look has found neither it nor its end
+     * @param since a poll's range must begin by this time to include the incident's baseline
+     * @param seen when a poll last found the incident ongoing
+     * @param lost whether a complete poll found neither the ongoing incident nor its end
      */
     private record Firing(
             Alert.Labels labels, Observation latest, Instant since, Instant seen, boolean lost) {
@@ -69,7 +85,10 @@ final class TenantAlerts {
         this.tenant = tenant;
     }
 
-    /** Where the range of the next look begins. */
+    /**
+     * Returns the start of the range for the next poll, which reaches back to the start of the
+     * firing alerts.
+     */
     synchronized Instant rangeStart(Instant now) {
         Instant start = now.minus(SHORTEST_RANGE);
         for (Firing one : firing.values()) {
@@ -78,11 +97,15 @@ final class TenantAlerts {
         return Comparators.max(start, now.minus(LONGEST_RANGE));
     }
 
-    /** Takes in the result of a look. A look that failed has none, and changes nothing. */
+    /**
+     * Updates the alerts from the result of a poll. It is not called for a failed poll, which thus
+     * changes nothing.
+     */
     synchronized void update(Poll poll, Instant now) {
         Set<String> ongoing = new HashSet<>();
         for (Observation one : poll.incidents()) {
-            // Spans that could not be read look like a silence.
+            // Spans that could not be read look like a silence, so an incomplete poll starts no
+            // alert for one.
             boolean doubtful =
                     one.isSilence() && !poll.isComplete() && !firing.containsKey(one.cause());
             if (one.ongoing() && !doubtful && ongoing.add(one.cause())) {
@@ -100,11 +123,13 @@ final class TenantAlerts {
 
     private void fire(Observation incident, Instant now) {
         Firing known = firing.get(incident.cause());
-        // The service may change, as when several call one database. That must not page again.
+        // Keep the labels of a known alert. Its service may change, as when several services call
+        // one database, and that must not notify anyone again.
         Alert.Labels labels = known == null ? Alert.Labels.of(tenant, incident) : known.labels();
         Instant since =
                 known == null ? incident.start() : Comparators.min(known.since(), incident.start());
-        // What has always failed has no level before it, and its start moves with the range.
+        // An incident that has failed all along has no baseline, and its start moves with the
+        // range, so do not track it.
         firing.put(
                 incident.cause(),
                 new Firing(labels, incident, incident.isFailing() ? now : since, now, false));
@@ -118,7 +143,8 @@ final class TenantAlerts {
                         .filter(one -> one.cause().equals(cause))
                         .filter(one -> one.end().isAfter(alert.latest().start()))
                         .max(Comparator.comparing(Observation::end));
-        // In a range that begins later, the incident may only have become the usual level.
+        // Trust the end only if the poll's range includes the start. Otherwise the incident may
+        // merely have become the baseline.
         if (ended.isPresent() && !poll.from().isAfter(alert.since())) {
             Observation end = ended.get();
             firing.remove(cause);
@@ -130,7 +156,7 @@ final class TenantAlerts {
         }
     }
 
-    /** The alerts to send now. Those that have waited too long are dropped. */
+    /** Returns the alerts to send now, and forgets those that are too old. */
     synchronized List<Alert> due(Instant now) {
         firing.values().removeIf(one -> one.isForgotten(now));
         ends.values().removeIf(end -> now.isAfter(end.endsAt().plus(END_KEPT)));
@@ -148,7 +174,7 @@ final class TenantAlerts {
         return due;
     }
 
-    /** Notes that Alertmanager has accepted an alert, so that an end is not sent again. */
+    /** Records that Alertmanager has accepted an alert, so that an end is not sent again. */
     synchronized void accepted(Alert alert) {
         ends.remove(alert.labels(), alert);
     }

@@ -1,5 +1,6 @@
 /**
- * Sends incidents to Prometheus' Alertmanager. {@code IncidentAlerts} runs two tasks: one gives
- * each tenant's {@code Look} to its {@code TenantAlerts}, and the other posts what is due.
+ * Sends incidents to Prometheus' Alertmanager. {@code IncidentAlerts} runs two tasks. One polls for
+ * each tenant's incidents, and passes the {@code Poll} to the tenant's {@code TenantAlerts}. The
+ * other posts the alerts that are due.
  */
 package io.tempo.querier.diagnosis.alert;

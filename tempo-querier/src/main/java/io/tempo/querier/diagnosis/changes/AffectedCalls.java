@@ -13,10 +13,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** The slow or failed calls of a difference, against the other calls of the same operation. */
+/**
+ * The slow or failed calls behind a {@link Difference}. It compares them with the other calls of
+ * the same operation, and with the time before.
+ */
 final class AffectedCalls {
 
-    /** The time before a selection that says what is usual, as a multiple of its own. */
+    /**
+     * To decide whether bad calls are usual, look back this many times the length of the selection.
+     */
     private static final int USUAL_TIME = 8;
 
     private static final double MIN_GROWTH = 2;
@@ -27,7 +32,8 @@ final class AffectedCalls {
     private AffectedCalls(DiagnosisSession session, Difference difference, Visit example) {
         this.session = session;
         Operation operation = difference.operation();
-        // Halfway between the usual and the slow calls.
+        // Put the threshold for slow calls halfway between the baseline's duration and the
+        // example's.
         double limitMillis =
                 example.totalMillis() / example.count()
                         - (difference.after() - difference.before()) / 2;
@@ -37,7 +43,10 @@ final class AffectedCalls {
                         : BadCalls.slowerThan(operation.service(), operation.name(), limitMillis);
     }
 
-    /** Empty unless the calls fail more or take longer; waiting in a queue is no part of a call. */
+    /**
+     * Returns the affected calls of a difference; empty unless the calls fail more often or take
+     * longer. Time in a queue is not part of a call.
+     */
     static Optional<AffectedCalls> of(DiagnosisSession session, Difference difference) {
         return difference
                 .example()
@@ -51,14 +60,18 @@ final class AffectedCalls {
     }
 
     /**
-     * The attributes that set them apart in the time of a selection, the largest difference first.
+     * Returns the attributes that distinguish the affected calls from the operation's other calls,
+     * the largest difference first.
      */
     List<ErrorImpact.Field> shared(Population population, ChangeReport.Example span)
             throws InterruptedException {
         return calls.shared(population, span);
     }
 
-    /** Whether about as large a share of the calls was affected before the time of a selection. */
+    /**
+     * Returns whether a similar share of the calls was already slow or failing before the
+     * selection's time.
+     */
     boolean areUsual(Selection selection) throws InterruptedException {
         long step = selection.seconds();
         long back = Math.min(USUAL_TIME, selection.startSeconds() / step) * step;
@@ -66,7 +79,8 @@ final class AffectedCalls {
         double[] hit = count(calls.bad(), time.axis(step));
         double[] all = count(calls.all(), time.axis(step));
         int now = hit.length - 1;
-        // An outage that began a little earlier is not usual, so only the first half counts.
+        // Compare only with the first half of the earlier time, so that an outage that began
+        // shortly before the selection does not count as usual.
         int from = (int) Arrays.stream(all, 0, now).takeWhile(count -> count == 0).count();
         int to = Math.ceilDiv(from + now, 2);
         double hitBefore = Arrays.stream(hit, from, to).sum();
@@ -75,7 +89,7 @@ final class AffectedCalls {
                         < MIN_GROWTH * hitBefore * all[now];
     }
 
-    /** The spans in each step, with those that sampling has dropped. */
+    /** Counts the spans that meet a condition in each step, scaled up for sampling. */
     private double[] count(String condition, TimeAxis axis) throws InterruptedException {
         String query =
                 "{ " + condition + " } | count_over_time() with (extrapolate=true, join=false)";

@@ -15,13 +15,16 @@ import io.tempo.querier.diagnosis.population.Population;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/** The slow or the failed calls of an operation, against its other calls. Immutable. */
+/**
+ * Selects the bad (slow or failed) calls of one operation, and finds the attributes that
+ * distinguish them from its other calls. Immutable.
+ */
 public final class BadCalls {
 
     private static final int SAMPLE_SIZE = 150;
     private static final int MAX_FIELDS = 2;
 
-    /** Of the bad calls, for a value that they share. */
+    /** A value is reported only if at least this share of the bad calls has it. */
     private static final double MIN_SHARE = 0.4;
 
     private final Operation operation;
@@ -36,7 +39,10 @@ public final class BadCalls {
         this.others = others;
     }
 
-    /** The calls with an error, by the full name of their service. */
+    /**
+     * Selects the calls of an operation that have an error. {@code service} is the full name of the
+     * service.
+     */
     public static BadCalls failed(String service, String operation) {
         return new BadCalls(
                 new Operation(service, operation),
@@ -45,7 +51,7 @@ public final class BadCalls {
                 SpanOutcome.OK.condition());
     }
 
-    /** The calls that take longer than some milliseconds. */
+    /** Selects the calls of an operation that take longer than {@code millis} milliseconds. */
     public static BadCalls slowerThan(String service, String operation, double millis) {
         String limit = Math.round(1000 * Math.max(0, millis)) + "us";
         return new BadCalls(
@@ -55,20 +61,22 @@ public final class BadCalls {
                 "duration <= " + limit);
     }
 
-    /** The TraceQL condition for all calls of the operation. */
+    /** Returns the TraceQL condition for all calls of the operation. */
     String all() {
         return Operations.condition(operation.service(), operation.name());
     }
 
-    /** The TraceQL condition for the bad ones. */
+    /** Returns the TraceQL condition for the bad calls. */
     String bad() {
         return all() + " && " + bad;
     }
 
     /**
-     * The attributes that set them apart in the time of a population, the largest difference first.
+     * Returns the attributes that distinguish the bad calls from the others in the time of a
+     * population, the largest difference first.
      *
-     * @param span one of them; the attributes are those of the spans on its path
+     * @param span an example of a bad call. The attributes of this span and of its ancestors are
+     *     the ones compared
      */
     public List<ErrorImpact.Field> shared(Population population, ChangeReport.Example span)
             throws InterruptedException {

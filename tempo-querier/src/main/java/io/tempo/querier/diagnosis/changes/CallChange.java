@@ -12,20 +12,27 @@ import java.util.Optional;
 import java.util.stream.DoubleStream;
 
 /**
- * Tests whether an operation is called more or less often per call of its parent, so that only the
- * top of a repeated or missing subtree is a change.
+ * Tests whether an operation is called more or less often than in the baseline. Calls are counted
+ * per call of the parent, so when a whole subtree is repeated or missing, only its top shows as a
+ * change.
  */
 final class CallChange {
 
     private static final double MIN_FACTOR = 1.5;
     private static final double MIN_CALLS = 0.1;
 
-    /** A call that is missing counts like a change of this share of the request's time. */
+    /**
+     * For ranking, a call that is missing counts as much as a change of this share of the request's
+     * time.
+     */
     private static final double MISSING = 0.2;
 
     private CallChange() {}
 
-    /** Whether a test could find anything; those that cannot need no correction (Tarone, 1990). */
+    /**
+     * Returns whether the node's number of calls varies at all. Tests that cannot find anything are
+     * left out of the correction for multiple tests (Tarone, 1990).
+     */
     static boolean varies(CallNode node) {
         return isComparable(node)
                 && DoubleStream.concat(
@@ -38,13 +45,17 @@ final class CallChange {
     }
 
     private static boolean isComparable(CallNode node) {
-        // A proxy has a call for each backend, above the routes.
+        // Skip routes below a proxy, and the proxy's calls above them. Their counts only reflect
+        // the mix of requests.
         boolean isRoute =
                 node.namesRequest() || node.children().stream().anyMatch(CallNode::namesRequest);
         return !node.isRoot() && !isRoute && node.parent().isOnBothSides(RankScore.MIN_VALUES);
     }
 
-    /** For nodes whose parents have one operation, too. */
+    /**
+     * Returns the change in the number of calls, if it is significant. The nodes must share both
+     * their operation and their parent's operation.
+     */
     static Optional<Difference> of(OperationNodes operation) {
         OperationNodes nodes = operation.where(CallChange::isComparable);
         RankScore test = new RankScore();
@@ -76,7 +87,8 @@ final class CallChange {
                 added > 0
                         ? Math.max(Difference.HARMLESS, nodes.shareOfRequest(Math.max(0, delta)))
                         : MISSING * Math.min(1, before) * Figures.gap(before, after);
-        // The parent decides what it calls, unless it is the call that was not answered.
+        // Blame the parent's service, which decides what to call. If the parent is a call to
+        // another service, blame that service, since its span is what is missing.
         Operation parent = nodes.first().parent().operation();
         return Optional.of(
                 new Difference(

@@ -13,10 +13,13 @@ import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** An operation on one path from a root, with its visits on both sides. Not thread-safe. */
+/**
+ * A node of a {@link CallTree}: an operation at one path from a root. It holds the {@link Visit}s
+ * that the current traces and the baseline traces made to it. Not thread-safe.
+ */
 final class CallNode {
 
-    /** The two selections that are compared. */
+    /** Names one of the two samples that are compared. */
     enum Side {
         CURRENT,
         BASELINE
@@ -32,14 +35,17 @@ final class CallNode {
     private final List<Visit> allBaseline = new ArrayList<>();
     private List<CallNode> members = List.of(this);
 
-    /** The parent of a root is null. */
+    /** Creates a node without visits. {@code parent} is null for a root. */
     CallNode(Operation operation, CallNode parent) {
         this.operation = operation;
         this.parent = parent;
         this.root = parent == null ? this : parent.root;
     }
 
-    /** A node outside the tree with the visits of some nodes of one operation and one root. */
+    /**
+     * Returns a node outside the tree that combines the visits of several nodes. These must have
+     * the same operation and the same root.
+     */
     static CallNode pool(List<CallNode> nodes) {
         CallNode pool = new CallNode(nodes.getFirst().operation, nodes.getFirst().parent);
         pool.members = nodes;
@@ -52,7 +58,10 @@ final class CallNode {
         return pool;
     }
 
-    /** The nodes of the tree that this one stands for: itself, unless it is a pool. */
+    /**
+     * Returns the nodes of the tree that were pooled into this one, or just this node if it is not
+     * a pool.
+     */
     List<CallNode> members() {
         return members;
     }
@@ -66,8 +75,8 @@ final class CallNode {
     }
 
     /**
-     * Whether this is the route below a root that has none, so that its share is the mix of
-     * requests.
+     * Returns whether this node is the route that names its requests, below a root without a route,
+     * such as a proxy's. How often it is called then only reflects the mix of requests.
      */
     boolean namesRequest() {
         return allVisits().allMatch(visit -> visit.calls().getNamesRequest());
@@ -85,12 +94,15 @@ final class CallNode {
         return children.values();
     }
 
-    /** The child for an operation; it is added if it is new. */
+    /** Returns the child for an operation, and adds it if it does not exist yet. */
     CallNode child(Operation called) {
         return children.computeIfAbsent(called, _ -> new CallNode(called, this));
     }
 
-    /** Adds calls; all those of a trace must come before those of the next. */
+    /**
+     * Adds a visit. All visits of one trace must be added before those of the next, so that they
+     * can be merged.
+     */
     void add(Side side, Visit visit, boolean isRepresentative) {
         append(allVisits(side), visit);
         if (isRepresentative) {
@@ -103,17 +115,20 @@ final class CallNode {
         visits.add(sameTrace ? visits.removeLast().plus(visit.calls()) : visit);
     }
 
-    /** Their weights differ. */
+    /**
+     * Returns all visits of one sample. Unlike those of {@link #visits}, their weights can differ
+     * widely.
+     */
     List<Visit> allVisits(Side side) {
         return side == Side.CURRENT ? allCurrent : allBaseline;
     }
 
-    /** Those of both sides. */
+    /** Returns all visits of both samples. */
     Stream<Visit> allVisits() {
         return Stream.concat(allCurrent.stream(), allBaseline.stream());
     }
 
-    /** The estimated sum of a figure over all requests, drawn or not. */
+    /** Estimates the sum of a figure over all requests, by weighting the sampled visits. */
     double total(Side side, ToDoubleFunction<Visit> value) {
         double total = 0;
         for (Visit visit : allVisits(side)) {
@@ -122,7 +137,10 @@ final class CallNode {
         return total;
     }
 
-    /** How many requests a stored one stands for by its sampling threshold, on average. */
+    /**
+     * Returns the average number of requests that a stored trace represents, because of sampling
+     * before storage.
+     */
     double adjustedCount() {
         return allVisits()
                 .mapToDouble(visit -> visit.request().details().adjustedCount())
@@ -135,7 +153,8 @@ final class CallNode {
     }
 
     /**
-     * Those of the {@link SampledRequests#representatives}, in the order in which they were added.
+     * Returns the visits of the {@link SampledRequests#representatives}, which form a uniform
+     * sample, in the order in which they were added.
      */
     List<Visit> visits(Side side) {
         return side == Side.CURRENT ? current : baseline;
@@ -156,7 +175,7 @@ final class CallNode {
         return Math.min(current.size(), baseline.size()) >= requests;
     }
 
-    /** 1 for each visit that has a property, else 0. */
+    /** Returns 1 for each visit that has a property, and 0 for each other visit. */
     double[] flags(Side side, Predicate<Visit> property) {
         return values(side, visit -> property.test(visit) ? 1 : 0);
     }
@@ -169,7 +188,7 @@ final class CallNode {
         return visits(side).stream().mapToDouble(value).sum();
     }
 
-    /** For each visit of the parent, the calls of this node per call of the parent. */
+    /** Returns, for each visit of the parent, the calls of this node per call of the parent. */
     double[] callsPerParent(Side side) {
         List<Visit> own = visits(side);
         List<Visit> parents = parent.visits(side);
@@ -182,7 +201,9 @@ final class CallNode {
         return calls;
     }
 
-    /** The nearest other service above this node; "" if there is none. */
+    /**
+     * Returns the nearest service above this node that differs from its own; "" if there is none.
+     */
     String caller() {
         CallNode up = parent;
         while (up != null && up.operation.service().equals(operation.service())) {

@@ -33,8 +33,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The call trees of the traces of two samples, merged into one for each root operation. Work in the
- * background and refusals without a route are left out, unless there is nothing else.
+ * Merges the call trees of the current and the baseline traces into one tree for each root
+ * operation. Background work and requests that were refused for lack of a route are left out,
+ * unless there are no other traces.
  */
 final class CallTree {
 
@@ -76,19 +77,26 @@ final class CallTree {
         currentRequests = current.requests();
     }
 
-    /** Depth first; roots by their number of requests, siblings by their start. */
+    /**
+     * Returns all nodes in depth-first order. Roots are sorted by their number of requests, and
+     * siblings by their start.
+     */
     List<CallNode> nodes() {
         return nodes;
     }
 
     /**
-     * With the trees of the {@link SampledRequests#rests}, which only tests of operations may use.
+     * Returns {@link #nodes} plus the nodes of the {@link SampledRequests#rests}. These traces lack
+     * their root, so they may be used to test operations but not as requests.
      */
     List<CallNode> nodesWithRests() {
         return Stream.concat(nodes.stream(), depthFirst(restRoots).stream()).toList();
     }
 
-    /** TraceQL for the spans of an operation. It names the peer if such spans have others too. */
+    /**
+     * Returns a TraceQL query for the spans of an operation. The query names the peer if spans with
+     * the same name also call other peers.
+     */
     String queryOf(Operation operation) {
         String spans = Operations.condition(operation.service(), operation.name());
         List<CallNode> namesakes =
@@ -98,7 +106,8 @@ final class CallTree {
                         .toList();
         List<CallNode> own =
                 namesakes.stream().filter(node -> node.operation().equals(operation)).toList();
-        // Of nested client spans, only the innermost has a target.
+        // If client spans are nested, only the innermost has a call target, so the outer ones
+        // cannot be selected by it.
         boolean isWrapper =
                 !operation.isEdge() && own.stream().anyMatch(node -> !node.children().isEmpty());
         if (own.size() == namesakes.size() || operation.peer().isEmpty() || isWrapper) {
@@ -125,7 +134,8 @@ final class CallTree {
         Set<TraceId> representatives = traffic.representatives();
         Predicate<WeightedTrace> isRepresentative = one -> representatives.contains(one.id());
         for (WeightedTrace request : traffic.traces()) {
-            // A lone call that is usually answered is a request to a service that is down.
+            // Keep a background trace if its root also occurs in real requests. A lone call that is
+            // usually answered is a request to a service that is down.
             if (requested.isEmpty() || requested.contains(request.root())) {
                 add(roots, side, request, isRepresentative.test(request));
             }
@@ -167,12 +177,16 @@ final class CallTree {
                 maskedPeers.computeIfAbsent(call.peer(), Dependencies::atAnyAddress));
     }
 
-    /** A call that no span answers is the same operation as the answered calls of that host. */
+    /**
+     * Returns the operation of a call. An unanswered call gets the same operation as the answered
+     * calls to its host, so that the two are compared.
+     */
     private Operation operationOf(TraceCall entry) {
         Call exact = callOf(entry);
         Set<String> usual = peers.get(exact);
         if (usual.size() == 1 && entry.getFailed() > 0) {
-            // Some drivers do not name the database when a statement fails.
+            // Some drivers do not name the database when a statement fails, so assume the only
+            // known one.
             exact = new Call(exact.service(), exact.name(), usual.iterator().next());
         }
         Call call = atAnyAddress(exact);

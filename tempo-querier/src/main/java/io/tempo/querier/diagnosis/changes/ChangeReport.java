@@ -6,13 +6,14 @@ import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import java.util.List;
 
 /**
- * What differs between two selections of traces. Durations are in milliseconds, shares from 0 to 1.
+ * What differs between the current traces and a baseline, as {@code /api/changes} returns it.
+ * Durations are in milliseconds, and shares are from 0 to 1.
  *
- * @param findings the most important first; none if nothing changed
- * @param attributes values that are more frequent on the current side, in the operations of the
- *     first findings and those above them
- * @param values of the leading operations; empty unless they were asked for
- * @param tree the call trees of both sides as one, depth first
+ * @param findings the most important first; empty if nothing changed
+ * @param attributes values that are more frequent in the current traces, in the operations of the
+ *     first findings and their ancestors
+ * @param values the attribute values of the leading operations; empty unless they were requested
+ * @param tree the merged call tree of both samples, in depth-first order
  */
 public record ChangeReport(
         List<Finding> findings,
@@ -28,21 +29,24 @@ public record ChangeReport(
     /**
      * A change of one operation.
      *
-     * @param service the one that is most likely at fault
+     * @param service the service that is most likely at fault
      * @param peer the host or service that the operation calls, or ""
      * @param caller the service that calls the operation, or ""
      * @param kind slower, faster, errors, fewer_errors, more_calls or fewer_calls
-     * @param before by kind: self time of a call, share of calls that fail, or calls per call of
-     *     the parent (for a root, per minute)
-     * @param message of a finding about errors, that of its example; else ""
-     * @param deltaMs the change of time for a request that reaches the operation
-     * @param nodes ids in the tree
-     * @param query TraceQL for its spans
-     * @param example null if the side has no such span; likewise {@code baselineExample}
-     * @param shared of the first findings, what the slow or failed calls have in common, against
-     *     the operation's other calls
-     * @param usual whether the operation was as slow or failed as often before, so that the query
-     *     only selects such requests
+     * @param message for a finding about errors, the error message of its example; otherwise ""
+     * @param before the figure in the baseline. Depending on the kind, it is the self time of a
+     *     call, the share of calls that fail, or the calls per call of the parent (for a root, per
+     *     minute)
+     * @param after the figure in the current traces
+     * @param deltaMs the change in duration for a request that reaches the operation
+     * @param nodes the ids of the operation's nodes in the tree
+     * @param query TraceQL that finds the operation's spans
+     * @param example a span from the current traces; null if there is none
+     * @param baselineExample a span from the baseline; null if there is none
+     * @param shared the attribute values that distinguish the slow or failed calls from the
+     *     operation's other calls; only for the first findings
+     * @param usual whether the operation was just as slow or failed just as often earlier, so that
+     *     the difference comes only from what the filter selects
      */
     public record Finding(
             String service,
@@ -62,14 +66,17 @@ public record ChangeReport(
             List<ErrorImpact.Field> shared,
             boolean usual) {}
 
+    /** An example span, given by its hexadecimal ids. */
     public record Example(String traceID, String spanID) {}
 
     /**
-     * One of the two selections.
+     * A summary of the current traces or of the baseline.
      *
-     * @param storedTraces as the total of the sample, without the weights of sampling thresholds
-     * @param medianMs of the roots; likewise {@code p95Ms}
-     * @param typicalTraceID of median duration among the requests that succeeded; "" if none did
+     * @param storedTraces the number of stored traces that the sample represents, not scaled up for
+     *     sampling before storage
+     * @param medianMs the median duration of the requests
+     * @param p95Ms the 95th percentile of these durations
+     * @param typicalTraceID a successful request of median duration; "" if none succeeded
      */
     public record Side(
             String query,
@@ -83,10 +90,11 @@ public record ChangeReport(
             String typicalTraceID) {}
 
     /**
-     * An operation on one path from a root.
+     * A node of the merged call tree: an operation at one path from a root.
      *
-     * @param parent null for a root
-     * @param current null if the side has no such call; likewise {@code baseline}
+     * @param parent the id of the parent node; null for a root
+     * @param current null if the current traces have no such call
+     * @param baseline null if the baseline has no such call
      * @param deltaMs the change of {@link Stats#selfMs}
      */
     public record Node(
@@ -101,10 +109,11 @@ public record ChangeReport(
             double deltaMs) {}
 
     /**
-     * A node on one side. Calls and times are means per request of the node's root.
+     * The figures of a node in one of the two samples. Calls and times are averages per request to
+     * the node's root.
      *
-     * @param requests the examined traces that have the node
-     * @param errorShare of its calls
+     * @param requests the number of sampled traces that contain the node
+     * @param errorShare the share of the node's calls that have an error
      */
     public record Stats(
             int requests, double calls, double selfMs, double totalMs, double errorShare) {}

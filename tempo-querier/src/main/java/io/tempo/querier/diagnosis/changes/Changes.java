@@ -34,20 +34,26 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Says what changed between two selections of traces: takes a sample of each, merges them into a
- * {@link CallTree}, and ranks its {@link Differences}. Not thread-safe.
+ * Finds what changed between the current traces and a baseline. It samples both selections, merges
+ * the samples into a {@link CallTree}, and ranks the {@link Differences} in that tree. Not
+ * thread-safe.
  */
 public final class Changes {
 
     private static final int MAX_FINDINGS = 20;
 
-    /** With fewer traces on a side, even large differences may be chance. */
+    /**
+     * A sample with fewer traces gets a warning, since even large differences may then be chance.
+     */
     private static final int FEW_TRACES = 10;
 
-    /** A smaller sample may lack what happens to one request in ten or twenty. */
+    /**
+     * A smaller sample of a larger population gets a warning, since it may miss what happens to one
+     * request in ten or twenty.
+     */
     private static final int SMALL_SAMPLE = 200;
 
-    /** So many findings get queries of their own. */
+    /** Only this many of the top findings are examined further, since each needs extra queries. */
     private static final int EXAMINED = 3;
 
     private final ComparedSamples sides;
@@ -59,7 +65,10 @@ public final class Changes {
     private final ExampleSpans examples = new ExampleSpans();
     private final List<ChangeReport.Finding> findings = new ArrayList<>();
 
-    /** Counts both selections and compares them, see {@link ComparedSamples}. */
+    /**
+     * Counts, samples and compares two selections. See {@link ComparedSamples} for traces that are
+     * in both.
+     */
     public static Changes between(DiagnosisSession session, Selection current, Selection baseline)
             throws InterruptedException {
         Kind[] kinds = ComparedSamples.KINDS.toArray(Kind[]::new);
@@ -68,7 +77,10 @@ public final class Changes {
                 Population.of(session, baseline, baseline.seconds(), kinds));
     }
 
-    /** Compares two times of a population. */
+    /**
+     * Compares two time ranges within one population, and so reuses its join of split traces and
+     * its filter.
+     */
     public static Changes within(Population all, Selection current, Selection baseline)
             throws InterruptedException {
         Kind[] kinds = ComparedSamples.KINDS.toArray(Kind[]::new);
@@ -114,7 +126,7 @@ public final class Changes {
     }
 
     /**
-     * The findings and the tree.
+     * Returns the report with the findings and the call tree.
      *
      * @param withAttributes whether to compare attributes too, which takes two more searches
      * @param withValues whether to add the {@link OperationValues} of the first findings
@@ -147,7 +159,10 @@ public final class Changes {
                 all.stream().distinct().toList());
     }
 
-    /** Beside a real change, the attributes of what is always so would be a false lead. */
+    /**
+     * Returns the nodes of the top findings. Findings that are "usual" are skipped if the first is
+     * a real change, since their attributes would mislead.
+     */
     private List<CallNode> leading() {
         return IntStream.range(0, findings.size())
                 .filter(i -> findings.getFirst().usual() || !findings.get(i).usual())
@@ -156,7 +171,10 @@ public final class Changes {
                 .toList();
     }
 
-    /** The most important operation first, and of each its most important difference. */
+    /**
+     * Groups differences by operation. The most important operation comes first, and within each
+     * group the most important difference.
+     */
     private static List<List<Difference>> byOperation(List<Difference> differences) {
         differences.sort(Comparator.comparingDouble(Difference::importance).reversed());
         var groups = Multimaps.index(differences, one -> List.of(one.service(), one.operation()));
@@ -172,7 +190,8 @@ public final class Changes {
                 calls.isEmpty() || example.isEmpty()
                         ? List.of()
                         : calls.get().shared(sides.now().population(), example.get());
-        // A query for slow or failed requests also selects those that are always so.
+        // A filter for slow or failed requests also selects operations that are always slow or
+        // failing, so check for those.
         boolean selects = !sides.current().query().equals(sides.baseline().query());
         boolean usual = selects && calls.isPresent() && calls.get().areUsual(sides.current());
         DoubleStream deltas = ofOperation.stream().mapToDouble(Difference::deltaMillis);
@@ -206,7 +225,7 @@ public final class Changes {
                 usual);
     }
 
-    /** The operation that most often answers a call. */
+    /** Returns the name of the operation that most often answers a call to another service. */
     private static String calledName(CallNode edge) {
         return edge.children().stream()
                 .filter(child -> child.operation().service().equals(edge.operation().peer()))

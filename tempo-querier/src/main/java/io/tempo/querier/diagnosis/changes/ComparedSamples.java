@@ -17,21 +17,25 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Two selections that are compared. A trace that both select counts only as current, so a baseline
- * that contains the current selection is "the rest".
+ * The samples of the current selection and of its baseline. A trace that is in both selections
+ * counts only as current. So a baseline that contains the current selection means "all the other
+ * traces".
  */
 record ComparedSamples(
         DiagnosisSession session,
         SampledRequests now,
         SampledRequests before,
         CountedCalls counts) {
-    /** What a side has to count of its traces. */
+    /** The kinds of counts that each of the two populations must provide. */
     static final List<Kind> KINDS = List.of(Kind.TRACE, Kind.REQUEST, Kind.ERROR);
 
-    /** So many errors are drawn on both sides because their counts differ. */
+    /**
+     * Limits how many errors are sampled specially, in both populations, because their counts
+     * differ.
+     */
     private static final int CHANGED_ERRORS = 40;
 
-    /** Draws the samples of two populations. */
+    /** Draws the samples of the current population and of the baseline. */
     static ComparedSamples of(Population current, Population baseline) throws InterruptedException {
         Set<Long> changed = changedErrors(current, baseline);
         SampledRequests now = SampledRequests.of(current, changed);
@@ -40,8 +44,9 @@ record ComparedSamples(
     }
 
     /**
-     * The strata of the errors whose counts differ most, beyond chance. Both sides draw them, since
-     * an error that only one of them has drawn would look like a change.
+     * Returns the strata of the errors whose counts differ most, and significantly. Both samples
+     * must include these errors, since an error that only one sample happened to draw would look
+     * like a change.
      */
     private static Set<Long> changedErrors(Population current, Population baseline)
             throws InterruptedException {

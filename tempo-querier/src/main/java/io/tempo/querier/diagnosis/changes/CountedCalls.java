@@ -8,12 +8,14 @@ import io.tempo.querier.diagnosis.statistics.RankScore;
 import java.util.Optional;
 
 /**
- * Compares the counts of each operation on two sides, which show changes that their samples are too
- * small for. Immutable.
+ * Compares the full counts of each operation between the current traces and the baseline. The
+ * counts reveal changes that are too rare to show in the samples. Immutable.
  */
 final class CountedCalls {
 
-    /** Both are null unless the counts are comparable. */
+    /**
+     * The current counts. This field and {@code before} are null unless the counts are comparable.
+     */
     private final OperationCounts now;
 
     private final OperationCounts before;
@@ -21,14 +23,15 @@ final class CountedCalls {
     private final boolean areComparable;
     private final double growthOfRequests;
 
-    /** A figure of each side. */
+    /** One figure in the baseline and in the current traces. */
     record Both(double before, double now) {}
 
     /**
-     * As {@link OperationCounts} has them of one operation.
+     * The figures from {@link OperationCounts} for one operation.
      *
-     * @param spans 0 on both sides if they were not counted apart from others
-     * @param exposure the requests that may call it, as a multiple of those of the baseline
+     * @param spans 0 for both samples if the operation was not counted separately
+     * @param exposure the current requests that may call the operation, divided by those in the
+     *     baseline
      */
     record Calls(Both spans, Both failures, Both origins, double exposure) {
 
@@ -37,9 +40,9 @@ final class CountedCalls {
         }
 
         /**
-         * The growth of some errors as a share of the spans, in standard deviations.
+         * Returns by how many standard deviations the errors' share of the spans has grown.
          *
-         * @param perEvent so many of them happen together
+         * @param perEvent how many errors occur together, and so count as one independent event
          */
         double scoreBySpans(Both errors, double perEvent) {
             return new RankScore()
@@ -51,7 +54,10 @@ final class CountedCalls {
                     .score();
         }
 
-        /** Likewise by the requests, which retries do not multiply. */
+        /**
+         * Returns by how many standard deviations the errors per request have grown. Unlike the
+         * number of spans, the number of requests is not inflated by retries.
+         */
         double scoreByRequests(Both errors, double perEvent) {
             double later = errors.now / perEvent;
             double earlier = errors.before / perEvent;
@@ -67,7 +73,8 @@ final class CountedCalls {
         Population baseline = baselineSide.population();
         growthOfRequests =
                 Math.max(1, currentSide.requests()) / Math.max(1, baselineSide.requests());
-        // Where all traces were examined, their shares are tested directly.
+        // The counts are needed only if traces were sampled. Otherwise the samples already contain
+        // every trace.
         areComparable =
                 (currentSide.size().sampled() || baselineSide.size().sampled())
                         && !current.selection().overlaps(baseline.selection());
@@ -75,7 +82,10 @@ final class CountedCalls {
         before = areComparable ? new OperationCounts(baseline) : null;
     }
 
-    /** Those of a node's operation; empty if the counts add nothing to the samples. */
+    /**
+     * Returns the counts of a node's operation; empty if the counts add nothing to the samples, or
+     * the selections overlap.
+     */
     Optional<Calls> of(CallNode node) {
         if (!areComparable) {
             return Optional.empty();

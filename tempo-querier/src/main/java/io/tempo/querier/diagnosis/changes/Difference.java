@@ -7,14 +7,14 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A change of one operation that is large enough to matter, and that chance does not explain.
+ * A change of one operation that is large enough to matter, and statistically significant.
  *
- * @param nodes where the operation is in the tree; the one with most requests first
- * @param service the one that is most likely at fault
- * @param text the change in words, without the operation
- * @param deltaMillis for a request that reaches the operation
- * @param importance comparable between kinds; about 1 if the change fails every request, or
- *     accounts for all of its time
+ * @param nodes the operation's nodes in the call tree, the one with the most requests first
+ * @param service the service that is most likely at fault
+ * @param text the change in words, without the operation's name
+ * @param deltaMillis the change in duration for a request that reaches the operation
+ * @param importance a rank that is comparable between kinds; about 1 if the change fails every
+ *     request, or accounts for all of a request's time
  */
 record Difference(
         Kind kind,
@@ -27,7 +27,7 @@ record Difference(
         double importance,
         Optional<Visit> example) {
 
-    /** The importance of improvements and handled errors, relative to that of harmful changes. */
+    /** The factor by which improvements and handled errors rank lower than harmful changes. */
     static final double HARMLESS = 0.02;
 
     enum Kind {

@@ -20,13 +20,19 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Finds the differences in a call tree, and tells causes from their consequences. */
+/**
+ * Finds the differences between the current traces and the baseline in a {@link CallTree}, and
+ * ranks causes above their consequences.
+ */
 final class Differences {
 
-    /** The weight of a difference that another one explains. */
+    /**
+     * The importance of a difference is multiplied by this factor if another difference explains
+     * it.
+     */
     private static final double CONSEQUENCE = 0.25;
 
-    /** Delays with a common reason differ by less than this factor. */
+    /** Two delays may have a common cause if they differ by less than this factor. */
     private static final double SIMILAR = 4;
 
     private Differences() {}
@@ -61,8 +67,8 @@ final class Differences {
     }
 
     /**
-     * Different queries often share a name, and those that did not change would hide the one that
-     * did.
+     * Tests the operation separately below each parent operation. Different database queries often
+     * share one name, and the unchanged ones would hide the one that changed.
      */
     private static Optional<Difference> belowOneParent(
             OperationNodes nodes, TimeChange.Measure measure) {
@@ -82,7 +88,8 @@ final class Differences {
     }
 
     /**
-     * A new error ranks above the calls that it removes or adds, and above the time that it saves.
+     * Lowers the importance of changed call counts, or of saved time, below that of nearby new
+     * errors, which probably cause them.
      */
     private static Difference belowItsErrors(Difference one, List<Difference> found) {
         CallNode node = one.nodes().getFirst();
@@ -102,7 +109,7 @@ final class Differences {
     }
 
     /**
-     * Time-outs are the consequence of a slower operation below them, which takes over their harm.
+     * Moves the importance of time-outs to the slower operation below them, which is their cause.
      */
     private static Difference withTimeouts(Difference one, List<Difference> found) {
         Optional<Difference> slower = awaitedBy(one, found);
@@ -145,8 +152,9 @@ final class Differences {
     }
 
     /**
-     * A service that is short of resources is a little slower in many operations. Its worst one
-     * therefore counts for all of them, also if that one adds its time by more calls.
+     * Returns a factor for the importance of a difference. A service that is short of resources is
+     * a little slower in many operations. So its worst slowdown, which may also consist of more
+     * calls, gets the importance of all of them together.
      */
     private static double support(Difference difference, List<Difference> found) {
         DoubleSummaryStatistics slower =
@@ -171,7 +179,7 @@ final class Differences {
                 : List.of(node.parent().operation(), node.operation());
     }
 
-    /** For each service, those that it calls or that call it on both sides. */
+    /** Maps each service to the services that it calls or is called by, in both samples. */
     private static SetMultimap<String, String> neighbours(CallTree tree) {
         SetMultimap<String, String> neighbours = HashMultimap.create();
         for (CallNode node : tree.nodes()) {
@@ -189,9 +197,10 @@ final class Differences {
     }
 
     /**
-     * A service with a slow network is slow towards most of its neighbours, and one without a free
-     * processor also in its own work. The time between two services is the callee's fault, unless
-     * one of these holds for the caller instead.
+     * Returns the service to blame for time that is lost between a caller and its callee. By
+     * default this is the callee. It is the caller if the callee's own work is not slower, and the
+     * caller either is slow towards most of its neighbours (a slow network) or is slow in its own
+     * work too (no free processor).
      */
     private static String slowEnd(
             Difference edge, List<Difference> found, SetMultimap<String, String> neighbours) {
@@ -223,7 +232,10 @@ final class Differences {
         return SIMILAR * (one.after() - one.before()) >= other.after() - other.before();
     }
 
-    /** A caller stops early if an earlier call fails, or returns without doing its work. */
+    /**
+     * Returns whether missing calls are explained by another difference. A caller stops early if an
+     * earlier call fails, or returns without doing its work.
+     */
     private static boolean isConsequence(Difference difference, List<Difference> found) {
         if (difference.kind() != Kind.FEWER_CALLS) {
             return false;

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Finds the values, such as a version or a tenant, that set the requests of findings apart from the
- * baseline.
+ * Finds the attribute values, such as a version or a tenant, that distinguish the requests behind
+ * the top findings from the baseline.
  */
 final class DifferingAttributes {
 
@@ -23,7 +23,7 @@ final class DifferingAttributes {
 
     private DifferingAttributes() {}
 
-    /** The largest difference first. */
+    /** Returns the distinguishing attributes, the largest difference first. */
     static List<ErrorImpact.Field> of(
             ComparedSamples sides, List<ChangeReport.Finding> findings, List<Operation> roots)
             throws InterruptedException {

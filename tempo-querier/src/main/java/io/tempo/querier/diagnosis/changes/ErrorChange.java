@@ -10,18 +10,26 @@ import io.tempo.querier.diagnosis.statistics.RankScore;
 import java.util.List;
 import java.util.Optional;
 
-/** Describes and ranks a change of {@link ErrorShares}. */
+/**
+ * Turns a change of {@link ErrorShares} into a {@link Difference}, with a text and an importance.
+ */
 final class ErrorChange {
 
-    /** Every failed request is worse than a slow one. */
+    /**
+     * The weight of failures in the ranking. It is above 1, because a failed request is worse than
+     * any slow one.
+     */
     private static final double FAILURE = 2;
 
-    /** New errors matter even if they seem handled, since that verdict can be wrong. */
+    /**
+     * The weight of new errors that seem handled. They still matter, since that classification can
+     * be wrong.
+     */
     private static final double HANDLED = 0.2;
 
     private ErrorChange() {}
 
-    /** The change of an operation's pooled nodes, if chance does not explain it. */
+    /** Returns the change in the errors of an operation's pooled nodes, if it is significant. */
     static Optional<Difference> of(OperationNodes operation, ComparedSamples sides) {
         return ErrorShares.of(operation, sides).map(ErrorChange::difference);
     }
@@ -36,14 +44,14 @@ final class ErrorChange {
                         .filter(visit -> visit.isOrigin() == more)
                         .filter(visit -> !shares.harm() || visit.mayHarm() == more)
                         .toList();
-        // Refusals must not hide the failures of the same operation.
+        // If an operation both refuses and fails requests, take the example from the failures.
         List<Visit> unrefused = changed.stream().filter(visit -> !isRefused(visit)).toList();
         int refused = changed.size() - unrefused.size();
         boolean hasBoth = more && Math.min(unrefused.size(), refused) >= RankScore.MIN_EVENTS;
         Optional<Visit> example = Visit.typical(hasBoth ? unrefused : changed);
         boolean isNew =
                 nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());
-        // An operation that is new and only refuses has not stopped working.
+        // A new operation that only refuses requests has not stopped working, so it ranks lower.
         boolean onlyRefuses = isNew && example.filter(ErrorChange::isRefused).isPresent();
         double harm =
                 Math.max(

@@ -15,16 +15,19 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * The shares of an operation's calls in which errors begin, where they have changed beyond chance.
- * Errors that it only passes on are those of another operation.
+ * The share of an operation's calls in which an error begins, in the baseline and in the current
+ * traces. Errors that the operation only passes on belong to another operation.
  *
- * @param failed the difference between them that is due to errors which may fail requests
+ * @param failed how much of the difference between the two shares comes from errors that may fail
+ *     requests
  */
 record ErrorShares(OperationNodes nodes, double before, double after, double failed) {
 
     private static final double MIN_FACTOR = 2;
 
-    /** For errors that make no request fail. */
+    /**
+     * Errors that fail no request are reported only if their share changes by at least this much.
+     */
     private static final double MIN_SHARE = 0.02;
 
     private static final double MOST = 0.5;
@@ -42,7 +45,10 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
                 && (harm() || Math.abs(after - before) >= MIN_SHARE);
     }
 
-    /** Of an operation's pooled nodes; empty if they have not changed. */
+    /**
+     * Returns the error shares of an operation's pooled nodes; empty unless they changed
+     * significantly.
+     */
     static Optional<ErrorShares> of(OperationNodes operation, ComparedSamples sides) {
         OperationNodes comparable =
                 operation
@@ -59,14 +65,15 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
         }
         Both origins = counted.origins();
         double perEvent = operation.first().adjustedCount();
-        // A sample without successes looks like an outage, and failed spans may have passed an
-        // error on.
+        // Confirm the change by the counts of errors that began here. A sample without successes
+        // looks like an outage, and failed spans may only have passed an error on.
         Predicate<ErrorShares> isOwn =
                 one ->
                         one.exceeds(counted.scoreByRequests(origins, perEvent), 1)
                                 || one.exceeds(counted.scoreBySpans(origins, perEvent), 1);
         if (!counted.areOnBothSides()) {
-            // The operation is new, or a statement, of which only the errors are counted.
+            // The operation is new, or it is a SQL statement, for which only the errors are
+            // counted.
             double score = counted.scoreByRequests(counted.origins(), perEvent);
             return sampled.filter(
                             one ->
@@ -87,7 +94,10 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
         return changes.stream().flatMap(Optional::stream).filter(isOwn).findFirst();
     }
 
-    /** Whether a score of one of so many tests is significant in the direction of the change. */
+    /**
+     * Returns whether a score is significant in the direction of the change, corrected for the
+     * number of tests.
+     */
     private boolean exceeds(double score, int tests) {
         return (areMore() ? score : -score) >= RankScore.significant(tests);
     }
@@ -121,8 +131,9 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
     }
 
     /**
-     * Tests counted shares. They also have the errors that an operation only passes on; the samples
-     * must show that most of the change is not due to these.
+     * Returns whether the shares from the full counts changed significantly. These counts include
+     * errors that the operation only passed on, so the samples must also show that most of the
+     * change comes from its own errors.
      */
     private boolean isConfirmed(OperationNodes all, Calls counted) {
         Both spans = counted.spans();
@@ -131,7 +142,8 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
         double own =
                 total(all, CURRENT, failures) / spans.now()
                         - total(all, BASELINE, failures) / spans.before();
-        // The failures of one stored trace are one event, whatever its loops and its threshold.
+        // All failures in one stored trace count as one event, however often it loops and whatever
+        // its sampling weight.
         double perEvent =
                 total(all, worse, failures) / total(all, worse, visit -> visit.request().stored());
         double calls = (areMore() ? spans.now() : spans.before()) / perEvent;
@@ -142,13 +154,16 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
                 && exceeds(counted.scoreBySpans(counted.failures(), perEvent), all.tests());
     }
 
-    /** The sum of a figure over the visits in which an error began. */
+    /** Returns the sum of a figure over the visits in which an error began. */
     private static double total(
             OperationNodes nodes, CallNode.Side side, ToDoubleFunction<Visit> figure) {
         return visits(nodes, side).filter(Visit::isOrigin).mapToDouble(figure).sum();
     }
 
-    /** The failures of a request that the baseline hardly has cannot be tested, but are news. */
+    /**
+     * Returns whether a node fails requests of a root that the baseline hardly has. Such failures
+     * cannot be tested against the baseline, but are worth reporting.
+     */
     private static boolean isNewAndFails(CallNode node) {
         return node.root().allVisits(BASELINE).size() < RankScore.MIN_VALUES
                 && node.allVisits(BASELINE).stream().noneMatch(Visit::isOrigin)
@@ -156,7 +171,7 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
                         >= RankScore.MIN_EVENTS;
     }
 
-    /** Tests the shares of the samples. */
+    /** Returns whether the shares in the two samples differ significantly. */
     private boolean isConfirmed() {
         boolean more = areMore();
         if (more && nodes.nodes().stream().anyMatch(ErrorShares::isNewAndFails)) {
@@ -164,8 +179,8 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
         }
         RankScore test = new RankScore();
         for (CallNode node : nodes.nodes()) {
-            // A new call has no baseline of its own, and a rare one may be known only by its
-            // failures: compare all requests of its root.
+            // A new call has no baseline of its own, and a rare call may have been sampled only
+            // because it failed. In these cases, compare among all requests of the root.
             boolean isUniform =
                     Stream.of(CURRENT, BASELINE)
                             .allMatch(side -> node.requests(side) == node.allVisits(side).size());
@@ -187,7 +202,10 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
         return nodes.nodes().stream().flatMap(node -> node.allVisits(side).stream());
     }
 
-    /** The share of the failed calls that have a property; 0 if none was drawn. */
+    /**
+     * Returns the weighted share of the failed visits that have a property; 0 if the sample has no
+     * failed visit.
+     */
     private static double shareOfFailures(
             OperationNodes nodes, CallNode.Side side, Predicate<Visit> property) {
         List<Visit> failed =
@@ -196,7 +214,10 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
                 / Math.max(1, failed.stream().mapToDouble(Visit::weight).sum());
     }
 
-    /** The share of requests with a property, for the current mix of paths. */
+    /**
+     * Returns the share of requests that have a property. Nodes are weighted by their current
+     * requests, so that a changed mix of paths does not look like a change.
+     */
     private static double share(
             OperationNodes nodes, CallNode.Side side, Predicate<Visit> property) {
         double having = 0;
@@ -212,10 +233,10 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
     }
 
     /**
-     * The estimated errors of a node on one side.
+     * The estimated errors and requests of a node in one sample.
      *
-     * @param errorWeight the usual weight of a trace with the error; 0 if there is none
-     * @param weight that of any trace
+     * @param errorWeight the average weight of a trace with the error; 0 if there is none
+     * @param weight the average weight of any trace
      */
     private record Errors(double errors, double requests, double errorWeight, double weight) {
 
@@ -235,8 +256,9 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
         }
 
         /**
-         * The size of a uniform sample that would give the share as precisely. A side without
-         * errors is taken to favour them as the other side does.
+         * Returns the size of a uniform sample that would estimate the error share as precisely. If
+         * this sample has no errors, it is assumed to oversample errors as much as the other sample
+         * does.
          */
         double effectiveSize(Errors other) {
             double ofError =

@@ -17,11 +17,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Reads the ids of the spans that findings show as examples. Rows have only short ones. */
+/**
+ * Reads the full ids of the spans that findings show as examples, because the index rows hold only
+ * shortened ids.
+ */
 final class ExampleSpans {
     private final Map<Long, Long> ids = new HashMap<>();
 
-    /** Reads the ids of some visits from the traces of a population. */
+    /**
+     * Reads the span ids of the given visits from the population's traces. Visits in which an error
+     * began already have a full id.
+     */
     void read(Population population, List<Visit> visits) throws InterruptedException {
         List<Visit> unknown = visits.stream().filter(visit -> !visit.isOrigin()).toList();
         if (unknown.isEmpty()) {
@@ -58,7 +64,10 @@ final class ExampleSpans {
         return OrphanSpans.keyOf(visit.request().key(), (int) visit.calls().getSpanID());
     }
 
-    /** The span of a visit that was {@link #read}; empty if its block could not be read. */
+    /**
+     * Returns the example span of a visit that was passed to {@link #read}; empty if its block
+     * could not be read.
+     */
     Optional<ChangeReport.Example> of(Visit visit) {
         return Optional.ofNullable(
                         visit.isOrigin()

@@ -15,12 +15,13 @@ import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The nodes of one operation in a call tree. Like is compared with like: each node with itself on
- * the other side, and the figures of both sides are weighted by the current requests.
+ * The nodes of one operation in a call tree. Each node's current visits are compared with its own
+ * baseline visits, and both are weighted by the node's current requests. So a changed mix of call
+ * paths does not look like a change of the operation.
  *
- * @param nodes the one with most current requests first
- * @param allRequests the estimated requests of the current side
- * @param tests how many operations are tested with this one
+ * @param nodes the one with the most current requests first
+ * @param allRequests the estimated number of all current requests
+ * @param tests how many operations are tested in all, to correct for multiple tests
  */
 record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
 
@@ -33,8 +34,8 @@ record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
     }
 
     /**
-     * Pools the nodes that only one side has, by their root. In a large system most paths are rare,
-     * and would otherwise have nothing to be compared with.
+     * Pools the nodes that occur in only one sample, into one node for each root. In a large system
+     * most paths are rare, and would otherwise have nothing to be compared with.
      */
     OperationNodes pooled() {
         List<CallNode> strata = new ArrayList<>();
@@ -50,7 +51,7 @@ record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
         return new OperationNodes(strata, allRequests, tests);
     }
 
-    /** The nodes of the tree, also those in pools. */
+    /** Returns the nodes of the tree, with each pool replaced by its members. */
     List<CallNode> members() {
         return nodes.stream().flatMap(node -> node.members().stream()).toList();
     }
@@ -59,7 +60,10 @@ record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
         return nodes.getFirst().members().getFirst();
     }
 
-    /** The time and the errors of a call belong to the service that is called. */
+    /**
+     * Returns the service that is responsible for the operation. For a call to another service,
+     * this is the callee.
+     */
     String service() {
         Operation operation = first().operation();
         return operation.isEdge() ? operation.peer() : operation.service();
@@ -69,7 +73,7 @@ record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
         return nodes.stream().mapToInt(node -> node.requests(side)).sum();
     }
 
-    /** The mean of a figure of each node, weighted by its current requests. */
+    /** Returns the mean of a figure over the nodes, each weighted by its current requests. */
     double mean(ToDoubleFunction<CallNode> figure) {
         double sum = 0;
         for (CallNode node : nodes) {
@@ -79,18 +83,21 @@ record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
         return sum / Math.max(1, requests(CURRENT));
     }
 
-    /** How long the requests that have the operation used to take. */
+    /** Returns the typical baseline duration of the requests that contain the operation. */
     double requestMillis() {
         return mean(node -> Figures.median(node.root().values(BASELINE, Visit::totalMillis)));
     }
 
-    /** A change of time as a share of the request that includes it. */
+    /** Returns a change in duration as a share of the whole request, including that change. */
     double shareOfRequest(double deltaMillis) {
         double delta = Math.abs(deltaMillis);
         return delta == 0 ? 0 : delta / (requestMillis() + delta);
     }
 
-    /** Grows slowly with the share of traffic, so that a rare request that broke still leads. */
+    /**
+     * Returns a factor from 0 to 1 for the share of traffic that reaches the operation. It is the
+     * fourth root of that share, so that a rare request that broke can still rank first.
+     */
     double reach(ToDoubleFunction<CallNode> requestsOfNode) {
         double requests = nodes.stream().mapToDouble(requestsOfNode).sum();
         return Math.pow(Math.min(1, requests / allRequests), 0.25);

@@ -28,10 +28,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * How often each value of each field occurs in the spans of one operation, in a uniform sample of
- * each side of a comparison.
+ * How often each value of each attribute occurs in the spans of one operation, in uniform samples
+ * of the current traces and of the baseline.
  *
- * @param query TraceQL for its spans
+ * @param query TraceQL that finds the operation's spans
  */
 public record OperationValues(
         String service, String operation, String query, List<Field> current, List<Field> baseline) {
@@ -39,32 +39,40 @@ public record OperationValues(
     private static final int MAX_OPERATIONS = 6;
     private static final int TRACES = 1000;
 
-    /** A value that is not among so many most frequent ones has a share of at most 2%. */
+    /**
+     * Limits the values for each attribute. Any value beyond the 50 most frequent has a share of at
+     * most 2%.
+     */
     private static final int MAX_VALUES = 50;
 
     private static final String META_TYPE = "__meta_type";
 
-    /** One {@code compare()} counts two sets of spans. */
+    /**
+     * The names that TraceQL's {@code compare()} gives its two sets of spans. One query uses them
+     * to count two operations at once.
+     */
     private static final List<String> GROUPS = List.of("selection", "baseline");
 
     /**
-     * A field, by its name in {@code compare()}.
+     * An attribute or intrinsic field, under the name that {@code compare()} gives it.
      *
-     * @param spans those that have it
-     * @param values the most frequent ones
+     * @param spans the number of spans that have the field
+     * @param values its most frequent values
      */
     public record Field(String key, long spans, List<Value> values) {}
 
     /**
-     * A value of a field.
+     * One value of a field, and the number of spans that have it.
      *
-     * @param literal in TraceQL syntax; null for lists and the like, which cannot be compared
+     * @param literal the value in TraceQL syntax; null for arrays and other values that TraceQL
+     *     cannot compare
      */
     public record Value(String value, String literal, long spans) {}
 
     /**
-     * Counts the operations of some calls and the entry spans above them, which have the request's
-     * parameters; if both sides have none of these, the busiest roots.
+     * Counts the values of the {@code leading} operations and of the entry spans above them, which
+     * carry the request's parameters. If none of these occurs in both samples, it counts the
+     * busiest roots instead.
      */
     static List<OperationValues> of(
             ComparedSamples sides,
@@ -102,7 +110,10 @@ public record OperationValues(
         return counted;
     }
 
-    /** Of the calls, their entries and their roots, those on both sides; each operation once. */
+    /**
+     * Returns the given nodes, their service's entry nodes and their roots, as far as they occur in
+     * both samples. Each operation appears once.
+     */
     private static List<CallNode> callsAround(List<CallNode> leading) {
         Map<List<String>, CallNode> calls = new LinkedHashMap<>();
         for (CallNode first : leading) {
@@ -124,9 +135,9 @@ public record OperationValues(
     }
 
     /**
-     * A uniform sample of the traces of a side that pass an entry operation.
+     * Returns a uniform sample of the traces that contain an entry operation.
      *
-     * @param other the side whose traces are left out; null for none
+     * @param other the requests whose traces are to be left out; null for none
      */
     private static List<Located> sampleOf(
             SampledRequests side, Operation entry, SampledRequests other)

@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** The nodes of a call tree that a report shows: those of findings, then those with most time. */
+/**
+ * Chooses the nodes of a call tree that a report shows: first the nodes of findings, then the nodes
+ * with the most time, each with its ancestors.
+ */
 final class ReportedNodes {
 
     private static final int MAX_ROWS = 500;
@@ -25,7 +28,7 @@ final class ReportedNodes {
     private final List<ChangeReport.Node> rows = new ArrayList<>();
     private final Map<CallNode, ChangeReport.Node> byNode = new HashMap<>();
 
-    /** From the full name of a service to the one that is shown. */
+    /** Maps the full name of a service to the name that is shown. */
     final UnaryOperator<String> services;
 
     ReportedNodes(CallTree tree, List<CallNode> ofFindings, UnaryOperator<String> services) {
@@ -52,7 +55,7 @@ final class ReportedNodes {
         return rows;
     }
 
-    /** The ids of those nodes that are shown. */
+    /** Returns the report's ids for the given nodes, skipping nodes that are not shown. */
     List<Integer> ids(List<CallNode> nodes) {
         return nodes.stream()
                 .map(byNode::get)

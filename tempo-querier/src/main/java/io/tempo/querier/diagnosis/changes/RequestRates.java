@@ -15,16 +15,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds root operations that are requested much more or less often than at another time. */
+/** Finds root operations that are requested much more or much less often than in the baseline. */
 final class RequestRates {
 
-    /** Traffic varies, so only this factor is a change. */
+    /** The request rate must change by at least this factor, since traffic varies anyway. */
     private static final double MIN_FACTOR = 3;
 
-    /** Standard deviations; many, because requests come in bursts. */
+    /**
+     * The standard deviations by which the rate must change. The bar is high, because requests come
+     * in bursts.
+     */
     private static final double SIGNIFICANT = 6;
 
-    /** Below that of most changes within requests. */
+    /** The importance of a changed request rate, which ranks below most changes within requests. */
     private static final double IMPORTANCE = 0.01;
 
     private RequestRates() {}
@@ -39,7 +42,7 @@ final class RequestRates {
         }
         List<Difference> found = new ArrayList<>();
         for (CallNode root : tree.nodes().stream().filter(CallNode::isRoot).toList()) {
-            // A sample may lack an operation that its side has counted.
+            // Prefer the full counts, since a sample may lack an operation that its population has.
             Optional<Both> counted =
                     sides.counts()
                             .of(root)
@@ -47,7 +50,8 @@ final class RequestRates {
                             .filter(spans -> spans.before() + spans.now() > 0);
             double later = counted.map(Both::now).orElse(root.totalRequests(CURRENT));
             double earlier = counted.map(Both::before).orElse(root.totalRequests(BASELINE));
-            // A root that one side has drawn only for a rare error says nothing about its others.
+            // Use the lower of the two sampling rates. A root that was sampled only for a rare
+            // error says nothing about its other requests.
             double seen =
                     counted.isPresent()
                             ? 1 / root.adjustedCount()
@@ -73,14 +77,17 @@ final class RequestRates {
         return found;
     }
 
-    /** The share of the requests that was drawn. */
+    /** Returns the share of a root's requests that is in the sample. */
     private static double share(CallNode root, CallNode.Side side, SampledRequests traffic) {
         return root.requests(side) > 0
                 ? root.requests(side) / root.totalRequests(side)
                 : Math.max(1, traffic.size().traces()) / Math.max(1, traffic.requests());
     }
 
-    /** The time range of a side, cut at the present; the earlier one also where its data begins. */
+    /**
+     * Returns the length of a selection's time range in minutes. The range is cut off at the
+     * present, and the earlier selection begins only at its first trace.
+     */
     private static double minutes(ComparedSamples sides, Selection side, SampledRequests traffic)
             throws InterruptedException {
         long start = side.startSeconds();

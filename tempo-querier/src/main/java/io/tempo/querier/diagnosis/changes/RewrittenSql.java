@@ -19,8 +19,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A query is named by its statement, which a release may rewrite. Where an operation has lost one
- * statement and gained one with the same table or verb, the two are compared as one query.
+ * Pairs SQL statements that a release has rewritten. A database call is named by its statement, so
+ * a rewritten statement would look like one call that vanished and another that is new. If an
+ * operation lost exactly one statement and gained exactly one with the same verb, or the same verb
+ * and table, the two are compared as one.
  */
 final class RewrittenSql {
 
@@ -53,7 +55,7 @@ final class RewrittenSql {
         }
     }
 
-    /** The call under the name that it has on the current side. */
+    /** Returns a call under the name that its statement has in the current traces. */
     TraceCall asNow(TraceCall call) {
         String successor = successors.get(new Query(call.getServiceName(), call.getName()));
         return successor == null ? call : call.toBuilder().setName(successor).build();

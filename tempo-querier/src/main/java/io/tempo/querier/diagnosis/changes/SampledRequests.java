@@ -25,7 +25,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The requests of one side of a comparison: its sample without the {@link IncompleteTraces}. */
+/**
+ * The sampled requests of the current selection or of the baseline, without the {@link
+ * IncompleteTraces}.
+ */
 final class SampledRequests {
 
     private final Population population;
@@ -38,9 +41,10 @@ final class SampledRequests {
     private final double failedShare;
 
     /**
-     * The side with a sample.
+     * Wraps a sample.
      *
-     * @param isWhole whether the sample stands for all of the population, whose counts then hold
+     * @param isWhole whether the sample represents the whole population, so that the population's
+     *     counts apply to it
      */
     private SampledRequests(Population population, List<WeightedTrace> all, boolean isWhole)
             throws InterruptedException {
@@ -65,7 +69,10 @@ final class SampledRequests {
         failedShare = isWhole ? countedFailures() : drawnFailures();
     }
 
-    /** Draws the sample of a side, in which some strata of errors are favoured. */
+    /**
+     * Draws a sample of a population. The {@code favoured} error strata are always sampled at their
+     * full size.
+     */
     static SampledRequests of(Population population, Set<Long> favoured)
             throws InterruptedException {
         return new SampledRequests(
@@ -81,7 +88,8 @@ final class SampledRequests {
                         (stratum, tally) ->
                                 counts[stratum.outcome() == Outcome.FAILED ? 1 : 0] +=
                                         stratum.adjustedCount() * (double) tally.count());
-        // A long job counts for a sample when it ends, and as a request when it starts.
+        // No request may have been counted: a long job is sampled at its end, but counted as a
+        // request at its start.
         return counts[0] + counts[1] == 0 ? drawnFailures() : counts[1] / (counts[0] + counts[1]);
     }
 
@@ -94,8 +102,8 @@ final class SampledRequests {
     }
 
     /**
-     * Tells the traces whose callee has probably not arrived yet: a call succeeded without an
-     * answer, although other traces have one for such calls.
+     * Returns a test for traces whose callee has probably not arrived yet. Such a trace has a
+     * successful call without a callee span, although the same call has one in other traces.
      */
     private Predicate<WeightedTrace> lacksCallee(List<WeightedTrace> drawn) {
         Function<TraceCall, Operation> operation =
@@ -130,7 +138,7 @@ final class SampledRequests {
                         && called.contains(one.root());
     }
 
-    /** The same without the traces that another side has. */
+    /** Returns these requests without the traces that also belong to {@code other}. */
     SampledRequests without(SampledRequests other) throws InterruptedException {
         Set<Long> theirs =
                 other.all.stream().map(WeightedTrace::key).collect(toCollection(HashSet::new));
@@ -152,20 +160,20 @@ final class SampledRequests {
     }
 
     /**
-     * The parts whose caller has probably not arrived yet: they lack their root, and begin with an
-     * operation that other traces show to be called. They are no requests, but stand for calls of
-     * their operations.
+     * Returns the traces whose caller has probably not arrived yet. They lack their root, and begin
+     * with an operation that other traces show to be called. They do not count as requests, but do
+     * count as calls of their operations.
      */
     Collection<WeightedTrace> rests() {
         return rests;
     }
 
-    /** The estimated number of all requests. */
+    /** Returns the estimated number of all requests that the sample represents. */
     double requests() {
         return traces().stream().mapToDouble(WeightedTrace::weight).sum();
     }
 
-    /** The share of the requests that failed. */
+    /** Returns the share of the requests that failed. */
     double failedShare() {
         return Figures.rounded(failedShare);
     }
@@ -179,8 +187,9 @@ final class SampledRequests {
     }
 
     /**
-     * A uniform sample of the whole traces of each root operation, for tests that cannot weigh.
-     * Traces that are lighter than its usual request are thinned out in proportion.
+     * Returns a roughly uniform subsample of the complete traces of each root operation, for
+     * statistical tests that cannot use weights. Oversampled traces, whose weight is below the
+     * root's median, are thinned out in proportion.
      */
     Set<TraceId> representatives() {
         Set<TraceId> kept = new HashSet<>();

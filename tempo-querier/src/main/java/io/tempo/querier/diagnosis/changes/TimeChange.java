@@ -16,13 +16,16 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
 
-/** Tests whether a time of an operation changed: its median, or its share of slow calls. */
+/**
+ * Tests whether an operation's duration changed, either in its median or in its share of slow
+ * calls.
+ */
 final class TimeChange {
 
-    /** The time of a call that is compared. */
+    /** Which duration of a call is compared. */
     enum Measure {
         SELF,
-        /** From the end of a producer's span to the start of its consumer's. */
+        /** The time from the end of a producer's span to the start of its consumer's span. */
         QUEUED;
 
         double of(Visit visit) {
@@ -32,15 +35,21 @@ final class TimeChange {
 
     private static final double MIN_FACTOR = 1.5;
 
-    /** A smaller factor is enough if the request changes by this share. */
+    /**
+     * A change below {@link #MIN_FACTOR} still counts if it amounts to this share of the request's
+     * duration.
+     */
     private static final double LARGE_SHARE_OF_REQUEST = 0.2;
 
-    /** A change must be this share of the request; and so long, unless it doubles the request. */
+    /**
+     * A change must amount to this share of the request's duration. It must also reach {@link
+     * #MIN_MILLIS}, unless it doubles the request's duration.
+     */
     private static final double MIN_SHARE_OF_REQUEST = 0.03;
 
     private static final double MIN_MILLIS = 5;
 
-    /** A call is slow if it takes this many times the median of both sides. */
+    /** A call is slow if it takes this many times the median of both samples together. */
     private static final double SLOW_FACTOR = 3;
 
     private static final int MIN_SLOW_CALLS = 3;
@@ -63,12 +72,15 @@ final class TimeChange {
         }
     }
 
-    /** The change of an operation's pooled nodes, if chance does not explain it. */
+    /** Returns the change in duration of an operation's pooled nodes, if it is significant. */
     static Optional<Difference> of(OperationNodes operation, Measure measure) {
         return find(operation, measure, true);
     }
 
-    /** The change, if there probably is one: no finding, but a hint at whose fault another is. */
+    /**
+     * Returns a change in self time that is likely but need not be significant. It is not reported,
+     * and only helps to decide which service to blame for another change.
+     */
     static Optional<Difference> likely(OperationNodes operation) {
         return find(operation, Measure.SELF, false);
     }
@@ -113,7 +125,8 @@ final class TimeChange {
         List<Visit> slow = new ArrayList<>();
         double expected = 0;
         for (CallNode node : nodes.nodes()) {
-            // A limit that was taken from the baseline alone would favour it.
+            // Take the threshold from both samples. One taken from the baseline alone would bias
+            // the test.
             double[] both = Doubles.concat(times(node, BASELINE), times(node, CURRENT));
             double limit = SLOW_FACTOR * Figures.median(both);
             Predicate<Visit> isSlow = visit -> measure.of(visit) > limit;
@@ -137,7 +150,10 @@ final class TimeChange {
         return difference(after, share, Figures.gap(expected, slow.size()), when, slow);
     }
 
-    /** Ranks alone cannot confirm a change of a few calls, however large it is. */
+    /**
+     * Returns whether the change is confirmed. A rank test alone cannot confirm a change in a few
+     * calls, however large, so the ratios of the durations may back it up.
+     */
     private boolean isConfirmed(RankScore test, double direction) {
         return test.confirms(direction, nodes.tests())
                 || (test.suggests(direction)
@@ -145,10 +161,11 @@ final class TimeChange {
     }
 
     /**
-     * The difference, if it matters to a request.
+     * Returns the difference, if it is large enough to matter to a request.
      *
-     * @param share of the requests that it concerns
-     * @param clarity from 0 to 1: a tenfold figure is more likely a fault than a doubled one
+     * @param share the share of the requests that the change affects
+     * @param clarity from 0 to 1; higher for a larger ratio, since a tenfold figure is more likely
+     *     a fault than a doubled one
      */
     private Optional<Difference> difference(
             double after, double share, double clarity, String when, List<Visit> examples) {

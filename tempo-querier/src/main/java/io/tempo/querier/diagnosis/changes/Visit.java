@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** The calls that one trace makes of one node of a {@link CallTree}. */
+/** All calls that one trace makes to one node of a {@link CallTree}, added up. */
 record Visit(WeightedTrace request, TraceCall calls) {
 
     TraceId trace() {
@@ -26,7 +26,7 @@ record Visit(WeightedTrace request, TraceCall calls) {
         return request.weight();
     }
 
-    /** Joins two entries of a trace that belong to the same node. */
+    /** Returns this visit merged with further calls of the same trace to the same node. */
     Visit plus(TraceCall other) {
         TraceCall shown =
                 other.getCause() || (other.getOrigin() && !calls.getOrigin()) ? other : calls;
@@ -41,7 +41,7 @@ record Visit(WeightedTrace request, TraceCall calls) {
                         .build());
     }
 
-    /** The visit with the median self time. */
+    /** Returns the visit with the median self time; empty if there are no visits. */
     static Optional<Visit> typical(List<Visit> visits) {
         return typical(visits, Visit::selfMillis);
     }
@@ -53,17 +53,20 @@ record Visit(WeightedTrace request, TraceCall calls) {
                 .findFirst();
     }
 
-    /** Whether an error began in one of the calls. */
+    /** Returns whether an error began in one of the calls. */
     boolean isOrigin() {
         return calls.getOrigin();
     }
 
-    /** Whether that error made the request fail. */
+    /** Returns whether an error that began in these calls is the cause of the request's outcome. */
     boolean isCause() {
         return calls.getCause();
     }
 
-    /** Whether it did, or the trace leaves that open. */
+    /**
+     * Returns whether an error that began in these calls caused the request's outcome, or may have
+     * because the outcome is undecided.
+     */
     boolean mayHarm() {
         return isCause() || (isOrigin() && request.outcome() == Outcome.UNDECIDED);
     }
@@ -88,7 +91,10 @@ record Visit(WeightedTrace request, TraceCall calls) {
         return Figures.millis(calls.getTotalNanos());
     }
 
-    /** The message of the error that began in the calls, or else of the request's cause. */
+    /**
+     * Returns the message of the error that began in these calls, or else that of the request's
+     * cause.
+     */
     String message() {
         TraceDetails details = request.details();
         return Stream.concat(details.cause().stream(), details.otherErrors().stream())

@@ -26,7 +26,10 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** The requests that have one error. Not thread-safe. */
+/**
+ * One line of the error report: the requests that have the same error, with the code that describes
+ * them. Not thread-safe.
+ */
 final class ErrorGroup {
     private static final int MAX_MESSAGES = 5;
     private static final int MAX_ROOTS = 5;
@@ -39,7 +42,7 @@ final class ErrorGroup {
     private boolean isShared = true;
     private boolean isUnsure;
 
-    /** A group with the errors of one tally, which it does not change. */
+    /** Creates a group from the tally of one error. The tally is never modified. */
     ErrorGroup(ErrorKey key, ErrorKey member, ErrorTally tally) {
         this.key = key;
         this.tally = tally;
@@ -50,7 +53,10 @@ final class ErrorGroup {
         return key;
     }
 
-    /** The keys of its errors; several if it stands for other messages. */
+    /**
+     * Returns the error keys in this group. There are several if the group collects the rare
+     * messages of an error.
+     */
     Set<ErrorKey> members() {
         return members;
     }
@@ -59,7 +65,10 @@ final class ErrorGroup {
         return tally;
     }
 
-    /** Adds the errors of another group, which no request shares with this one. */
+    /**
+     * Adds the errors of another group, and returns this group. The two groups must have no request
+     * in common.
+     */
     ErrorGroup add(ErrorGroup other) {
         if (isShared) {
             ErrorTally own = new ErrorTally(tally.fields());
@@ -72,7 +81,7 @@ final class ErrorGroup {
         return this;
     }
 
-    /** Marks its figures as estimates. */
+    /** Marks the figures of this group as estimates. */
     void doubt() {
         isUnsure = true;
     }
@@ -89,19 +98,25 @@ final class ErrorGroup {
         return tally.requests(outcome).rounded();
     }
 
-    /** Whether it has only traces that are no requests, or stands for refusals without a route. */
+    /**
+     * Returns whether the group is noise: it has only background traces, or it collects the
+     * requests that were refused for lack of a route.
+     */
     boolean isNoise() {
         return lacksRoute() || requests(Outcome.BACKGROUND) == requests();
     }
 
-    /** The operations in which it began, the most frequent first. */
+    /** Returns the operations in which the error began, the most frequent first. */
     List<Operation> operations() {
         return mostFrequent(ErrorTally.Field.SPAN, ErrorGroup::operationOf).stream()
                 .map(Map.Entry::getKey)
                 .toList();
     }
 
-    /** The operations of its requests, the most frequent first. */
+    /**
+     * Returns the root operations of the affected requests with their counts, the most frequent
+     * first.
+     */
     List<Map.Entry<Operation, Double>> roots() {
         return mostFrequent(ErrorTally.Field.ROOT, ErrorGroup::operationOf);
     }
@@ -110,12 +125,15 @@ final class ErrorGroup {
         return new Operation(value.get(0), value.get(1));
     }
 
-    /** Whether each of its requests was counted for its root. */
+    /**
+     * Returns whether {@link #roots} is complete, which it is not if there were too many different
+     * root operations.
+     */
     boolean knowsAllRoots() {
         return tally.values(ErrorTally.Field.ROOT).isComplete();
     }
 
-    /** The TraceQL filter for its spans. */
+    /** Returns a TraceQL filter that finds the spans with this error. */
     String filter() {
         if (lacksRoute()) {
             String any =
@@ -144,7 +162,8 @@ final class ErrorGroup {
                         ? ""
                         : " && " + Masks.condition(error.getMessageField(), key.message());
         String spans = String.join(" && ", conditions);
-        // The result keeps both spans, so that the filter can be applied to it again.
+        // The operator &>> keeps both the span and its logged exception, so the filter can be
+        // applied to its own result.
         return error.getLoggedFilter().isEmpty()
                 ? "{ " + spans + message + " }"
                 : "({ " + spans + " } &>> { " + error.getLoggedFilter() + message + " })";
@@ -159,9 +178,9 @@ final class ErrorGroup {
     }
 
     /**
-     * The group as an answer has it.
+     * Returns this group in the form of the API response.
      *
-     * @param services from the full names of services to those in the answer
+     * @param services maps the full name of a service to the name that is shown
      */
     ErrorReport.Group describe(
             Selection selection, UnaryOperator<String> services, List<Long> counts, String trend) {
@@ -211,7 +230,10 @@ final class ErrorGroup {
                 tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
     }
 
-    /** Its traces; fewer if they had too many different messages or roots to count each. */
+    /**
+     * Returns the number of traces behind the group's messages and roots. It is lower than the
+     * group's traces if rare values were dropped.
+     */
     private int examinedTraces() {
         double counted =
                 Math.min(
@@ -229,7 +251,8 @@ final class ErrorGroup {
         if (!key.message().isEmpty()) {
             return key.message();
         }
-        // Messages that are made from a code differ only in the address and the path.
+        // Messages that were generated from a status code differ only in their address and path.
+        // End the title with the peer instead.
         if (tally.fields().getMessageField().isEmpty() && !peer.isEmpty()) {
             for (var own : mostFrequent(ErrorTally.Field.SPAN, span -> span.get(2))) {
                 int host = first.indexOf(" " + own.getKey());
@@ -255,7 +278,7 @@ final class ErrorGroup {
                 .toList();
     }
 
-    /** A part of its requests, which has no more digits than their number. */
+    /** Rounds a part of the group's requests, so that it looks no more precise than their total. */
     private long rounded(double part) {
         Count all = tally.requests();
         return new Count(part, all.estimated() * part / all.value()).rounded();

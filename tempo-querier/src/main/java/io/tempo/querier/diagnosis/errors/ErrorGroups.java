@@ -29,12 +29,16 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Groups the errors in a selection of traces by where and how they began. Not thread-safe. */
+/**
+ * Groups the errors in a selection of traces by where and how they began, for the error report. Not
+ * thread-safe.
+ */
 public final class ErrorGroups {
     private static final int MAX_GROUPS = 100;
 
     /**
-     * More messages of one operation, type, code and host differ in something that is not masked.
+     * Limits the groups for errors that differ only in their message. Further messages probably
+     * contain a variable part that was not masked, and share one group.
      */
     private static final int MAX_MESSAGES_APART = 8;
 
@@ -44,7 +48,7 @@ public final class ErrorGroups {
     private final List<ErrorGroup> groups;
     private final UnaryOperator<String> services;
 
-    /** The traces whose errors all began in spans that have not arrived. */
+    /** The number of traces whose errors all began in spans that have not arrived. */
     private double incompleteRequests;
 
     private ErrorGroups(Population population, boolean withTrends) throws InterruptedException {
@@ -69,7 +73,10 @@ public final class ErrorGroups {
         services = ServiceNames.of(population, names);
     }
 
-    /** The groups with their counts in steps of a length, each compared with the time before. */
+    /**
+     * Returns the error groups of a selection, counted in steps of {@code stepSeconds}. Each group
+     * has a trend from comparing it with the time before.
+     */
     public static ErrorReport report(
             DiagnosisSession session, Selection selection, long stepSeconds)
             throws InterruptedException {
@@ -77,7 +84,9 @@ public final class ErrorGroups {
                 .report();
     }
 
-    /** All groups of a population that counts its errors, without their trends. */
+    /**
+     * Returns all error groups of a population, without trends. The population must count errors.
+     */
     public static List<ErrorReport.Group> groupsOf(Population population)
             throws InterruptedException {
         ErrorGroups all = new ErrorGroups(population, false);
@@ -93,7 +102,10 @@ public final class ErrorGroups {
                 timeline.trendOf(group));
     }
 
-    /** Who is hit by the group with an id; empty if there is no such group. */
+    /**
+     * Returns who is affected by the error group with the given id; empty if there is no such
+     * group.
+     */
     public static Optional<ErrorImpact> impact(
             DiagnosisSession session, Selection selection, long stepSeconds, String id)
             throws InterruptedException {
@@ -137,7 +149,10 @@ public final class ErrorGroups {
         return sorted(shown.values());
     }
 
-    /** The worst first; equal ones are in the same order in every answer. */
+    /**
+     * Sorts groups with the worst first. Ties are broken by a hash, so the order is the same in
+     * every response.
+     */
     private static List<ErrorGroup> sorted(Collection<ErrorGroup> groups) {
         Map<ErrorGroup, long[]> ranks = Maps.toMap(groups, ErrorGroups::rankOf);
         return groups.stream()

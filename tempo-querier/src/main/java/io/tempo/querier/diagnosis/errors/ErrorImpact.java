@@ -5,12 +5,12 @@ import io.tempo.querier.diagnosis.SampleSize;
 import java.util.List;
 
 /**
- * Who is hit by a group of errors.
+ * Describes who is affected by a group of errors, such as one tenant or one version.
  *
- * @param text the answer in one line
- * @param sample the requests with the error
- * @param others requests of the same root operations without it
- * @param fields distinctive ones first
+ * @param text a summary in one line
+ * @param sample the sampled requests that have the error
+ * @param others the sampled requests of the same root operations that do not have the error
+ * @param fields the compared attributes, distinctive ones first
  */
 public record ErrorImpact(
         ErrorReport.Group group,
@@ -21,13 +21,13 @@ public record ErrorImpact(
         List<String> warnings) {
 
     /**
-     * An attribute of the failed spans or of those above them.
+     * An attribute of the failed spans or of their ancestors.
      *
-     * @param key its name in TraceQL
+     * @param key the attribute's name in TraceQL
      * @param role tenant, user, version, pod or other
-     * @param distinct the number of its values among the requests with the error
-     * @param distinctive whether the first value is more frequent than among the others, beyond
-     *     chance
+     * @param distinct the number of its distinct values among the requests with the error
+     * @param distinctive whether the first value is significantly more frequent than among the
+     *     requests without the error
      */
     public record Field(
             String key,
@@ -38,10 +38,11 @@ public record ErrorImpact(
             List<Value> values) {}
 
     /**
-     * A value of a field.
+     * One value of an attribute, with its share of the requests that have the error and of the
+     * other requests.
      *
-     * @param literal the value in TraceQL
-     * @param othersShare null if none of the other requests has the field
+     * @param literal the value in TraceQL syntax
+     * @param othersShare null if none of the other requests has the attribute
      */
     public record Value(
             String value, String literal, long requests, double share, Double othersShare) {}

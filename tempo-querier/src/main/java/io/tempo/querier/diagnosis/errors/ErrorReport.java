@@ -5,15 +5,18 @@ import io.tempo.querier.diagnosis.SampleSize;
 import java.util.List;
 
 /**
- * The errors in a selection of traces. All counts are of traces.
+ * The errors in a selection of traces, as {@code /api/errors} returns them. All counts are numbers
+ * of traces.
  *
- * @param failedRequests this and the next four: by {@link io.tempo.core.cause.Outcome}
- * @param backgroundTraces lone calls and connections with errors, which are no requests
- * @param incompleteRequests those that are in no group, because the span in which their error began
- *     has not arrived
- * @param estimated whether some of these figures come from the sample
- * @param groups new and growing ones first, then those that make requests fail, then the most
- *     frequent; noise last
+ * @param failedRequests this and the next four fields count the requests with errors by their
+ *     {@link io.tempo.core.cause.Outcome}
+ * @param backgroundTraces traces with errors that are not requests, such as lone calls and
+ *     connections
+ * @param incompleteRequests requests that are in no group, because the span in which their error
+ *     began has not arrived
+ * @param estimated whether some of these figures are estimates
+ * @param groups new and growing groups first, then those that fail requests, then the most
+ *     frequent; noise comes last
  */
 public record ErrorReport(
         long failedRequests,
@@ -34,22 +37,24 @@ public record ErrorReport(
     /**
      * Errors that began in one operation, with the same type, code, host and masked message.
      *
-     * @param message masked where the messages differ
-     * @param waitingFor of a time-out, the operation that it most often waited for; else ""
-     * @param failed failed requests of which it is the cause; likewise {@code refused} and {@code
-     *     cancelled}
-     * @param handled requests that got over it
-     * @param undecided the other requests that have it
-     * @param background traces with it that are no requests
-     * @param noise whether it has only those, or is the group of the refusals without a route
-     * @param estimated whether its numbers of requests come from the sample
-     * @param examinedTraces if these are fewer than its requests, its messages and roots are
-     *     estimates
+     * @param message the message, masked where the messages differ
+     * @param waitingFor for a time-out, the operation that it most often waited for; otherwise ""
+     * @param failed the failed requests that this error caused. {@code refused} and {@code
+     *     cancelled} count the other outcomes that it caused
+     * @param handled the requests that recovered from the error
+     * @param undecided the remaining requests that have the error
+     * @param background the traces with the error that are not requests
+     * @param noise whether the group has only background traces, or collects the requests refused
+     *     for lack of a route
+     * @param estimated whether the request counts are estimates
+     * @param examinedTraces if this is less than {@code requests}, the counts of messages and roots
+     *     are estimates
      * @param trend "new", "growing", "peaked" or ""
-     * @param counts requests in each step of the report
-     * @param firstUnixMs when its first span ended; likewise {@code lastUnixMs}
-     * @param query TraceQL that finds its spans
-     * @param examples the newest
+     * @param counts the requests in each time step of the report
+     * @param firstUnixMs when the first span with the error ended
+     * @param lastUnixMs when the last span with the error ended
+     * @param query TraceQL that finds the spans with the error
+     * @param examples the newest occurrences
      */
     public record Group(
             String id,
@@ -79,10 +84,12 @@ public record ErrorReport(
             List<Root> roots,
             List<Example> examples) {}
 
+    /** An unmasked error message, and the number of requests that have it. */
     public record Message(String text, long count) {}
 
-    /** The operation at the root of some requests. */
+    /** A root operation, and the number of affected requests that began with it. */
     public record Root(String service, String operation, long requests) {}
 
+    /** One span that has the error. */
     public record Example(String traceID, String spanID, long startUnixMs, String message) {}
 }

@@ -15,31 +15,46 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Says whether the errors of a group are new or growing. */
+/**
+ * Finds the trend of an error group (new, growing or peaked) by comparing the queried range with an
+ * equally long time before it.
+ */
 final class ErrorTimeline {
 
-    /** An error is new if the chance of so late a first one is below e to the minus this: 0.1%. */
+    /**
+     * An error is new if the probability of not seeing it earlier by chance is below
+     * e<sup>-7</sup>, about 0.1%.
+     */
     private static final double SURPRISE = 7;
 
     private static final double MIN_GROWTH = 2;
 
-    /** Of the requests, the last ones tell whether an error goes on. */
+    /** The last tenth of the requests shows whether an error is still going on. */
     private static final int LAST_PART = 10;
 
     private final boolean withTrends;
 
-    /** All stored requests in each step, and in as long a time before the first. */
+    /**
+     * The stored requests in each step of the range. {@code earlierRequests} counts those in an
+     * equally long time before it.
+     */
     private final double[] requests;
 
     private final double earlierRequests;
     private final Map<Stratum, Tally> earlierErrors;
 
-    /** The errors whose messages were too many for the sums of blocks, by their hash. */
+    /**
+     * The hashes of errors that had too many different messages for the stored counts to keep them
+     * apart.
+     */
     private final Set<Long> lumpedErrors = new HashSet<>();
 
     private final Set<String> lumpedServices = new HashSet<>();
 
-    /** For trends it takes the sums that blocks have stored of all traces, whatever the query. */
+    /**
+     * Creates a timeline. If {@code withTrends} is set, it reads the stored counts of all traces,
+     * ignoring the population's filter.
+     */
     ErrorTimeline(Population population, boolean withTrends) throws InterruptedException {
         this.withTrends = withTrends;
         Selection before = population.selection().before(population.selection().seconds());
@@ -61,7 +76,7 @@ final class ErrorTimeline {
         }
     }
 
-    /** "new", "growing", "peaked" or "". */
+    /** Returns the trend of a group: "new", "growing", "peaked", or "" if it has none. */
     String trendOf(ErrorGroup group) {
         double earlier = 0;
         for (ErrorKey key : withTrends ? group.members() : Set.<ErrorKey>of()) {
@@ -71,7 +86,8 @@ final class ErrorTimeline {
                     && (lumpedErrors.contains(error.error())
                             || lumpedServices.contains(error.service())
                             || lumpedServices.contains(""))) {
-                // The time before has too many errors to tell this one apart.
+                // The time before had too many distinct errors to count this one separately, so its
+                // trend is unknown.
                 return "";
             }
             earlier += known == null ? 0 : (double) known.count();
@@ -80,7 +96,10 @@ final class ErrorTimeline {
         return withTrends ? unlessOver(trend(counts, earlier), counts) : "";
     }
 
-    /** An error can be more frequent in the range than before it, and yet be over. */
+    /**
+     * Turns the trend "growing" into "peaked" if the error has become rare again by the end of the
+     * range.
+     */
     private String unlessOver(String trend, double[] counts) {
         double all = Arrays.stream(requests).sum();
         double lastRequests = 0;
@@ -116,8 +135,9 @@ final class ErrorTimeline {
     }
 
     /**
-     * Whether so many requests without the error, before its first step, are unlikely to be chance.
-     * They are compared with only as many after it, since a later burst says nothing about them.
+     * Returns whether it is unlikely to be chance that the {@code quiet} requests before step
+     * {@code first} lack the error. They are compared with only about as many requests after that
+     * step, since a later burst says nothing about them.
      */
     private boolean beginsAbruptly(double[] counts, int first, double quiet) {
         int last = first;

@@ -35,8 +35,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The operations from the root to a span, and the attributes that they have, as some example traces
- * show them. A search can then select just these. Not thread-safe.
+ * Collects, from a few example traces, the operations on the path from the root to a span, and the
+ * attributes of these spans. A search over many traces can then select just these operations and
+ * attributes. Not thread-safe.
  */
 public final class ExamplePaths {
 
@@ -47,19 +48,22 @@ public final class ExamplePaths {
     private final Map<String, Field> fields = new LinkedHashMap<>();
 
     /**
-     * An attribute.
+     * An attribute to compare.
      *
-     * @param key without scope, as search results have it
-     * @param text with scope, as TraceQL has it
+     * @param key the name without scope, as search results have it
+     * @param text the name with scope, as TraceQL has it
      */
     record Field(String key, String text, FieldRole role) {}
 
-    /** Adds the operation of an error, for which there may be no example. */
+    /** Adds the operation in which an error began, in case no example trace shows it. */
     void add(ErrorKey error) {
         operations.add(Operations.condition(error.service(), error.operation()));
     }
 
-    /** Adds the path to a span, whose id is in hexadecimal digits. */
+    /**
+     * Adds the operations and attributes on the path from the root to a span. {@code spanId} is
+     * hexadecimal.
+     */
     public void add(TracesData trace, String spanId) {
         List<Span> spans = new ArrayList<>();
         List<List<KeyValue>> resources = new ArrayList<>();
@@ -116,7 +120,10 @@ public final class ExamplePaths {
         }
     }
 
-    /** Reads the spans of the operations in some traces, with their fields. */
+    /**
+     * Searches the sampled traces for spans of the collected operations, and returns them with the
+     * collected attributes.
+     */
     public List<WeightedTrace> search(AttributeSampler.Picked traces, Selection time)
             throws InterruptedException {
         String filter =
@@ -127,13 +134,16 @@ public final class ExamplePaths {
                 time.everything().spans(filter, select()), FieldShares.SPANS_PER_TRACE);
     }
 
-    /** The TraceQL stage that selects the service and the fields. */
+    /** Returns a TraceQL {@code select} stage for the service name and the collected attributes. */
     public String select() {
         return fields().stream()
                 .map(field -> ", " + field.text())
                 .collect(Collectors.joining("", " | select(resource.service.name", ")"));
     }
 
+    /**
+     * Returns a limited number of the collected attributes, those with the most telling role first.
+     */
     public List<Field> fields() {
         return fields.values().stream()
                 .sorted(Comparator.comparing(Field::role))

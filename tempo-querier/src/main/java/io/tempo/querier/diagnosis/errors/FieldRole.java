@@ -5,15 +5,18 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** What an attribute says about who is hit by an error, by its key. The most telling first. */
+/**
+ * Classifies an attribute by its key, according to what it tells about who is affected by an error.
+ * The most telling role comes first.
+ */
 enum FieldRole {
     TENANT("(.*[._-])?(tenant|account|org|organi[sz]ation|workspace)([._-]?(id|name|slug))?"),
     USER("(?!db\\.|process\\.)(.*[._-])?(user|enduser|customer)([._-]?(id|name|email|hash))?"),
     VERSION("(service|app|deployment)\\.version|version"),
     POD("k8s\\.pod\\.name|host\\.name|service\\.instance\\.id"),
     /**
-     * Where a service runs, the path or statement that was requested, and the application's own
-     * attributes.
+     * Other useful attributes: where a service runs, the requested path or statement, and the
+     * application's own attributes.
      */
     OTHER(
             "cloud\\.(region|availability_zone)|k8s\\.(cluster|namespace|node)\\.name"
@@ -29,12 +32,18 @@ enum FieldRole {
         this.keys = Pattern.compile(keys, Pattern.CASE_INSENSITIVE);
     }
 
-    /** Empty for the attributes that instrumentation adds to describe a call. */
+    /**
+     * Returns the role of an attribute key; empty for the standard attributes with which
+     * instrumentation describes a call.
+     */
     static Optional<FieldRole> of(String key) {
         return Arrays.stream(values()).filter(role -> role.keys.matcher(key).matches()).findFirst();
     }
 
-    /** What a value of this attribute is called. Only Kubernetes has pods. */
+    /**
+     * Returns the noun for a value of the attribute, such as "tenant". Outside Kubernetes, a pod is
+     * called "host" or "instance".
+     */
     String noun(String key) {
         if (this != POD || key.contains("pod")) {
             return word();

@@ -24,7 +24,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Counts in how many traces of a sample each value of an attribute occurs, by service. */
+/**
+ * Compares attribute values between a sample of affected traces and a sample of other traces. For
+ * each service and attribute, it counts the traces in which each value occurs. For example, it
+ * finds that 95% of the failed requests have version 2.1, but only 10% of the others.
+ */
 public final class FieldShares {
 
     public static final int SAMPLE_SIZE = 500;
@@ -33,7 +37,10 @@ public final class FieldShares {
     private static final int MAX_VALUES = 5;
     private static final int MAX_VALUE_LENGTH = 200;
 
-    /** A distinctive value is in at least so many requests, and more frequent by this share. */
+    /**
+     * A distinctive value must occur in at least this many affected traces, and its share must
+     * exceed that among the others by {@link #MIN_EXCESS}.
+     */
     private static final int MIN_REQUESTS = 5;
 
     private static final double MIN_EXCESS = 0.2;
@@ -41,7 +48,10 @@ public final class FieldShares {
     private final Map<Place, Map<AnyValue, Tally>> values = new LinkedHashMap<>();
     private final Map<Place, Tally> traces = new HashMap<>();
 
-    /** Some traces, with the sums of their weights and of the squares of these. */
+    /**
+     * A number of sampled traces, with the sum of their weights and the sum of their squared
+     * weights.
+     */
     private record Tally(int traces, double requests, double squares) {
 
         static final Tally NONE = new Tally(0, 0, 0);
@@ -51,7 +61,7 @@ public final class FieldShares {
                     traces + other.traces, requests + other.requests, squares + other.squares);
         }
 
-        /** The size of an unweighted sample that is as precise (Kish, 1965). */
+        /** Returns the size of an unweighted sample with the same precision (Kish, 1965). */
         double effectiveSize() {
             return requests * requests / squares;
         }
@@ -64,7 +74,8 @@ public final class FieldShares {
     }
 
     /**
-     * The fields of the requests that are hit; those without a role only if they are distinctive.
+     * Compares the attributes of the affected traces with those of the others. Attributes with the
+     * role {@code OTHER} are returned only if they are distinctive.
      */
     static List<ErrorImpact.Field> compare(
             List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {
@@ -85,7 +96,10 @@ public final class FieldShares {
         return compared;
     }
 
-    /** Only the distinctive fields, the largest difference first. */
+    /**
+     * Returns the attributes with a value that is significantly more frequent in {@code hit} than
+     * in {@code others}, the largest difference first.
+     */
     public static Stream<ErrorImpact.Field> distinctive(
             List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {
         return compare(fields, hit, others).stream()
@@ -171,17 +185,22 @@ public final class FieldShares {
         return values.getOrDefault(place, Map.of()).getOrDefault(value, Tally.NONE);
     }
 
-    /** Of the traces that have the attribute. */
+    /** Returns the share of a value among the traces that have the attribute. */
     private double share(Place place, AnyValue value) {
         return count(place, value).requests() / traces.get(place).requests();
     }
 
-    /** "" for values that do not name anybody, such as floats and arrays. */
+    /**
+     * Returns a value as text; "" for floats and arrays, which do not identify a tenant, user or
+     * version.
+     */
     private static String nameOf(AnyValue value) {
         return value.hasDoubleValue() || value.hasArrayValue() ? "" : textOf(value);
     }
 
-    /** Returns a value as answers show it. A list has its elements in brackets. */
+    /**
+     * Returns an attribute value as responses show it. The elements of an array are in brackets.
+     */
     public static String textOf(AnyValue value) {
         return switch (value.getValueCase()) {
             case INT_VALUE -> Long.toString(value.getIntValue());

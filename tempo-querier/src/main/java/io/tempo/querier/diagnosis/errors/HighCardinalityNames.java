@@ -18,23 +18,34 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
-/** Warns of span names with a part that differs from request to request, and is not masked. */
+/**
+ * Warns about services whose span names contain a variable part, such as an id, that is not masked.
+ * The errors of such spans cannot be grouped, and their changes cannot be found.
+ */
 public final class HighCardinalityNames {
 
     private static final int MIN_NAMES = 20;
     private static final int MAX_WARNINGS = 3;
 
-    /** A large service has many rare operations, but not in this share of its traces. */
+    /**
+     * A warning needs at least this many rare names for each trace of the service. A large service
+     * has many rare operations too, but not as many as this.
+     */
     private static final double MIN_SHARE = 0.25;
 
-    /** A name that is in no more traces is too rare for any comparison. */
+    /**
+     * A name counts as rare if it occurs in at most this many traces, too few for any comparison.
+     */
     private static final int RARE = 2;
 
     private static final int SMALL_SAMPLE = 400;
 
     private HighCardinalityNames() {}
 
-    /** By the operations in which errors began, and those of their requests. */
+    /**
+     * Returns the warnings for an error report, based on the operations in which errors began and
+     * on the root operations of their requests.
+     */
     static List<String> ofErrors(List<ErrorGroup> groups, UnaryOperator<String> shown) {
         Map<String, Multiset<String>> names = new TreeMap<>();
         Multiset<String> requests = HashMultiset.create();
@@ -61,10 +72,11 @@ public final class HighCardinalityNames {
         return warnings(names, requests, shown);
     }
 
-    /** By the call trees of a sample. */
+    /** Returns the warnings for a comparison, based on the call trees of sampled traces. */
     public static List<String> ofTrees(
             Collection<WeightedTrace> traces, UnaryOperator<String> shown) {
-        // In a small sample, most statements of a large service occur once.
+        // In a small sample, most SQL statements of a large service occur only once, which would
+        // cause false warnings.
         if (traces.size() < SMALL_SAMPLE && SampleSize.of(traces).sampled()) {
             return List.of();
         }

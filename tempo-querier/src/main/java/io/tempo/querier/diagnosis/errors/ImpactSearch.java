@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Compares the requests that have an error with others of the same root operations. */
+/**
+ * Finds who is affected by an error. It compares the attributes of requests that have the error
+ * with those of other requests to the same root operations.
+ */
 final class ImpactSearch {
 
     private static final int EXAMPLES = 3;
@@ -41,7 +44,8 @@ final class ImpactSearch {
         AttributeSampler.Picked failing =
                 new AttributeSampler(population).pick(ListMatchingTraces.Test.ERROR, errors, size);
         List<WeightedTrace> hit = scaled(paths.search(failing, population.selection()));
-        // Not within the selection, which often has only failed requests.
+        // Take the other requests from all traces, since the filter often selects only failed
+        // requests.
         List<Operation> roots =
                 group.roots().stream().limit(MAX_ROOTS).map(Map.Entry::getKey).toList();
         List<WeightedTrace> others =
@@ -59,7 +63,7 @@ final class ImpactSearch {
                 described, text, sample, SampleSize.of(others), fields, population.warnings());
     }
 
-    /** A sample of the group's requests, with weights that add up to their count. */
+    /** Rescales the weights of a sample so that they add up to the group's number of requests. */
     private List<WeightedTrace> scaled(List<WeightedTrace> sample) {
         double factor =
                 group.tally().requests().value()
@@ -75,7 +79,10 @@ final class ImpactSearch {
                 .toList();
     }
 
-    /** From the newest example of each root operation, then from other new ones. */
+    /**
+     * Collects operations and attributes from a few example traces: first the newest of each root
+     * operation, then other recent ones.
+     */
     private ExamplePaths paths() throws InterruptedException {
         Set<Integer> roots = new HashSet<>();
         List<ErrorTally.Example> firsts = new ArrayList<>();
@@ -107,7 +114,8 @@ final class ImpactSearch {
                 .distinct()
                 .limit(DISTINCTIVE_IN_TEXT)
                 .forEach(parts::add);
-        // Attributes are read on the paths of the examples.
+        // Attributes are read only on the paths of the examples, so further root operations may add
+        // values.
         boolean isLowerBound = sample.sampled() || group.roots().size() > EXAMPLES;
         for (FieldRole role : List.of(FieldRole.TENANT, FieldRole.USER, FieldRole.POD)) {
             fields.stream()
@@ -121,7 +129,10 @@ final class ImpactSearch {
         return String.join("; ", parts);
     }
 
-    /** The most frequent root, unless the roots were too many to count each. */
+    /**
+     * Describes the group's root operations: the most frequent one with its share, or only their
+     * number if there were too many to count.
+     */
     private static String rootsOf(ErrorReport.Group group, boolean areCounted) {
         ErrorReport.Root root = group.roots().getFirst();
         if (root.operation().isEmpty()) {

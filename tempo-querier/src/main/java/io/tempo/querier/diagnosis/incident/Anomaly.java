@@ -6,17 +6,20 @@ import java.util.Map;
 import java.util.function.IntToDoubleFunction;
 
 /**
- * Some steps in which one thing differed from the hour before.
+ * A run of time steps in which one subject, such as an error or the time spent in a dependency,
+ * differed from its baseline, the hour before.
  *
- * @param subject what differed; its route is "" if that concerns all routes. Of the silence of all
- *     services, the service is "" too
- * @param to the step after the last
- * @param isOver whether later requests show that it has ended
- * @param slack by so many steps its start and its end may be off, since requests are rare
+ * @param subject what differed. Its route is "" if the anomaly concerns all routes. If all services
+ *     were silent, its service is "" too
+ * @param to the step after the last one of the anomaly
+ * @param isOver whether later requests show that the anomaly has ended
+ * @param slack by how many steps the start and the end may be off, because requests are rare
  * @param harm the requests that had an error or are missing, or the milliseconds that were added
- * @param isHarmful whether it would be an incident by itself
- * @param buckets as {@link Signal.Limits#buckets}; of a silence, the series that were silent
- * @param exposureUntil of a silence, the steps or the sent messages from its start to before a step
+ * @param isHarmful whether the anomaly would be an incident by itself
+ * @param buckets see {@link Signal.Limits#buckets}; for a silence, the keys are the series that
+ *     were silent
+ * @param exposureUntil for a silence, maps a step to the number of steps or sent messages from the
+ *     silence's start up to that step
  */
 record Anomaly(
         Kind kind,
@@ -32,9 +35,9 @@ record Anomaly(
         Level inside,
         IntToDoubleFunction exposureUntil) {
 
-    /** In the order in which they explain each other. */
+    /** The kinds of anomalies, ordered so that an earlier kind can explain a later one. */
     enum Kind {
-        /** All services have sent nothing, which may be the fault of a collector. */
+        /** No service has sent anything, which may be the fault of a collector. */
         BLACKOUT,
         FAILURES,
         DELAY,
@@ -47,11 +50,12 @@ record Anomaly(
     }
 
     /**
-     * The requests of a time.
+     * The requests before or during an anomaly.
      *
-     * @param all those that were judged; of a silence, those that were expected
-     * @param some the bad ones; before a delay, the good ones; of a silence, those that came, and
-     *     before it those of one step
+     * @param all the requests that were examined; for a silence, the requests that were expected
+     * @param some the bad (failed or slow) requests, with two exceptions. Before a delay, these are
+     *     the good requests. For a silence, these are the requests that did arrive, and before it
+     *     the requests of one step
      */
     record Level(RequestSums all, RequestSums some) {
         double share() {
@@ -59,14 +63,20 @@ record Anomaly(
         }
     }
 
-    /** Steps by which the consequences of one fault may begin and end apart. */
+    /**
+     * The number of steps by which two anomalies of the same fault may begin apart. Their ends may
+     * differ by twice as much.
+     */
     private static final int TOLERANCE = 4;
 
     boolean overlaps(Anomaly other) {
         return from < other.to + other.slack && other.from < to + slack;
     }
 
-    /** Whether both begin and end together, as far as their requests tell. */
+    /**
+     * Returns whether both anomalies begin and end at about the same time, allowing for their
+     * slack.
+     */
     boolean coincidesWith(Anomaly other) {
         int tolerance =
                 TOLERANCE
@@ -78,7 +88,10 @@ record Anomaly(
                 && (!other.isOver || to - other.to <= 2 * tolerance + other.slack);
     }
 
-    /** Whether both are about the same errors or time in whichever routes, or one silent sender. */
+    /**
+     * Returns whether both anomalies concern the same error or the same delay, in any route. Two
+     * silences must have exactly the same subject.
+     */
     boolean hasSubjectOf(Anomaly other) {
         return (kind == other.kind || (kind.isError() && other.kind.isError()))
                 && (kind == Kind.SILENCE
@@ -86,14 +99,17 @@ record Anomaly(
                         : subject.ofAllRoutes().equals(other.subject.ofAllRoutes()));
     }
 
-    /** Of a silence, the requests that were missing before a step, if they were spread evenly. */
+    /**
+     * For a silence, returns how many requests were missing before the given step, assuming that
+     * they were spread evenly.
+     */
     double missingBefore(int step) {
         return harm
                 * exposureUntil.applyAsDouble(Math.min(step, to))
                 / exposureUntil.applyAsDouble(to);
     }
 
-    /** Whether there was a usual level to compare it with. */
+    /** Returns whether the baseline had enough requests to compare the anomaly with. */
     boolean hasUsualLevel() {
         return before.all.stored() >= ChangePointSearch.LEAST_USUAL_REQUESTS;
     }

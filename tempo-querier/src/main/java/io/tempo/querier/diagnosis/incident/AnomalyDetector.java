@@ -9,49 +9,71 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Finds the periods of errors and of delays in all series, and judges their harm. */
+/**
+ * Finds the anomalies of errors and of delays in the time series of all routes, and decides which
+ * of them do enough harm to be incidents.
+ */
 final class AnomalyDetector {
 
-    /** An incident has at least so many stored requests that failed or were slow. */
+    /** An incident needs at least this many stored requests that failed or were slow. */
     private static final int LEAST_REQUESTS = 5;
 
-    /** Fewer are enough if they lost so much time together, as a single job may. */
+    /**
+     * Fewer than {@link #LEAST_REQUESTS} failures are enough if they took this long together, as a
+     * single long job may.
+     */
     private static final double LONG_MILLIS = 300_000;
 
-    /** Failures are this share of the requests, or else many. */
+    /**
+     * Failures are an incident if they are at least this share of the requests, or at least {@link
+     * #MANY_FAILURES} in number.
+     */
     private static final double FAILED_SHARE = 0.005;
 
     private static final int MANY_FAILURES = 100;
 
-    /** An error counts as one that fails requests if it fails this share of those that have it. */
+    /**
+     * An error counts as a failure if it fails at least this share of the requests that have it.
+     */
     private static final double FAILING_SHARE = 0.2;
 
-    /** Errors that fail no request must be more. */
+    /**
+     * Errors that do not fail requests, such as handled ones, need this higher count and the higher
+     * share below to be an incident.
+     */
     private static final int LEAST_OTHER_ERRORS = 20;
 
     private static final double OTHER_ERROR_SHARE = 0.05;
 
-    /** A delay is seen in so many steps, since stalls of some seconds are common. */
+    /** A delay must show in at least this many steps, since stalls of a few seconds are common. */
     private static final int LEAST_SLOW_STEPS = 4;
 
     /**
-     * A delay adds this share to the time of all requests to its routes, or else each one hangs.
+     * A delay must add this share to the total request time of its routes, or else add {@link
+     * #HANG_MILLIS} to each slow request.
      */
     private static final double ADDED_SHARE = 0.25;
 
     private static final double HANG_MILLIS = 5000;
 
     /**
-     * A delay makes its requests wait so long together, or else it hits most of at least so many.
+     * A delay must add this much waiting time in total, or else slow down at least half of the
+     * requests and at least {@link #LEAST_PREVAILING}.
      */
     private static final double LEAST_ADDED_MILLIS = 5000;
 
     private static final int LEAST_PREVAILING = 30;
 
-    /** A period is left out if those of higher limits have this share of its harm. */
+    /**
+     * A delay is dropped as a duplicate if overlapping delays, found with higher thresholds,
+     * already account for this share of its harm.
+     */
     private static final double MOST = 0.8;
 
-    /** The series of more routes are judged only one by one, since all are in memory at once. */
+    /**
+     * Limits how many routes are also examined together, which needs all their series in memory at
+     * once. More routes are examined only one by one.
+     */
     private static final int MAX_POOLED = 500;
 
     private final SeriesSet series;
@@ -76,8 +98,9 @@ final class AnomalyDetector {
     }
 
     /**
-     * A part of a split trace cannot know whether its error was handled above it. So an error is
-     * one subject whatever became of its requests.
+     * Finds the anomalies in the errors of a service. Each error is one subject whether or not it
+     * failed its requests, because a fragment of a split trace cannot know whether a caller handled
+     * the error.
      */
     private void addErrors(String service) {
         List<SeriesKey> errors = series.keysOf(service, key -> key.kind().isError());
@@ -93,7 +116,8 @@ final class AnomalyDetector {
                                 failures.addAll(keys);
                             }
                         });
-        // Messages that differ in a word make many groups, each of which may be rare.
+        // Also examine all failures together. Messages that differ in one word form many groups,
+        // each of which may be too rare to stand out.
         if (failures.stream().map(SeriesKey::ofAllRoutes).distinct().count() > 1) {
             addErrorsInRoutes(SeriesKey.of(service, "", SeriesKey.Kind.FAILURES), failures);
         }
@@ -168,7 +192,10 @@ final class AnomalyDetector {
         series.forgetRoutes();
     }
 
-    /** Of the periods that several limits show, that of the highest has the clearest edges. */
+    /**
+     * Finds the delays of a subject with several thresholds for "slow". If several thresholds show
+     * the same delay, the highest is kept, since it gives the clearest start and end.
+     */
     private void addDelaysOf(SeriesKey subject, Map<SeriesKey, TimeSeries> members) {
         List<Anomaly> kept = new ArrayList<>();
         for (Signal signal : DelaySignal.of(members, series.grid())) {
@@ -220,7 +247,8 @@ final class AnomalyDetector {
             usualTime +=
                     times.between(run.from(), run.to()).requests()
                             * requests.between(start, usual.end()).meanMillis();
-            // The figure before is that of the routes that are slow now, in the same proportions.
+            // The baseline figure uses the routes that are slow now, weighted by their slow
+            // requests.
             good =
                     good.plus(
                             new RequestSums(
@@ -255,7 +283,8 @@ final class AnomalyDetector {
             boolean isHarmful,
             RequestSums before) {
         int slack = 3 * (run.to() - run.from() - run.badSteps()) / Math.max(1, run.badSteps());
-        // The first and the last step lie only in part within the period.
+        // The anomaly covers its first and last step only in part, so the steps between them may
+        // show its share better.
         Signal.Limits limits = run.usual().limits();
         Anomaly.Level inner =
                 new Anomaly.Level(

@@ -5,17 +5,24 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The requests of the hour before a step, without the slices of it that had an incident themselves.
+ * The requests of the hour before a step, with which that step is compared. Slices of the hour that
+ * had unusually many bad requests themselves are left out.
  *
- * @param end the step before which that hour ends
- * @param bad those of the requests that the limits call bad
+ * @param end the step after the last one of that hour
+ * @param bad the requests that {@code limits} classifies as bad: failed or slow
  */
 record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad) {
 
-    /** A slice is left out if it has this many times the bad requests of the median slice. */
+    /**
+     * A slice is left out of the baseline if its share of bad requests is this many times that of
+     * the median slice.
+     */
     private static final double OUTLIER_FACTOR = 3;
 
-    /** It must also have so many more, since rare errors come in clusters by chance. */
+    /**
+     * To be left out, a slice must also have this many bad requests on top of that, since rare
+     * errors cluster by chance.
+     */
     private static final double OUTLIER_REQUESTS = 4;
 
     static Baseline before(int end, Signal.Limits limits) {
@@ -48,12 +55,12 @@ record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad)
         return usual;
     }
 
-    /** The share of bad requests; 0 without any requests. */
+    /** Returns the share of bad requests; 0 if there are no requests. */
     double share() {
         return all.requests() == 0 ? 0 : Math.min(1, bad.requests() / all.requests());
     }
 
-    /** The requests that are not bad. */
+    /** Returns the requests that are not bad. */
     RequestSums good() {
         return all.minus(bad);
     }

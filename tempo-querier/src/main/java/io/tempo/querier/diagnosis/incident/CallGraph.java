@@ -12,22 +12,34 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Which services call which services and dependencies around some steps. Immutable. */
+/**
+ * The graph of which services call which other services and dependencies. It helps to decide
+ * whether two anomalies can have one cause. Immutable.
+ */
 final class CallGraph {
 
     private final MutableGraph<Node> calls = GraphBuilder.directed().allowsSelfLoops(true).build();
 
-    /** By calling service and address, the service that answers. */
+    /**
+     * Maps a calling service and the address that it calls to the service that answers; "" if
+     * several do.
+     */
     private final Map<List<String>, String> callees = new HashMap<>();
 
-    /** A service by its full name, or a dependency that sends no spans. */
+    /**
+     * A service, given by its full name, or a dependency that sends no spans, such as a database.
+     */
     record Node(String name, boolean isService) {}
 
-    /** The calls of all series. They change too rarely to be told apart by time. */
+    /**
+     * Builds one graph from the series of the whole time range. Who calls whom changes too rarely
+     * to track over time.
+     */
     CallGraph(SeriesSet series) {
         for (SeriesKey key : series.ofAllRoutes().keySet()) {
             calls.addNode(service(key.service()));
-            // A proxy's address stands for several services.
+            // Several services may answer at one address, such as a proxy's. The callee is then
+            // unknown.
             if (key.kind() == SeriesKey.Kind.NETWORK && !key.peer().isEmpty()) {
                 callees.merge(
                         List.of(key.service(), key.peer()),
@@ -52,7 +64,8 @@ final class CallGraph {
     }
 
     /**
-     * What is most likely at fault if a series changes: what its calls go to, or else its service.
+     * Returns the likely culprit when a series changes: the target of the series' calls, or else
+     * the series' own service.
      */
     Node suspectOf(SeriesKey key) {
         if (key.kind() == SeriesKey.Kind.NETWORK
@@ -66,12 +79,18 @@ final class CallGraph {
         return callee.isEmpty() ? new Node(key.peer(), false) : service(callee);
     }
 
-    /** Whether calls lead from one node to another, or both are the same. */
+    /**
+     * Returns whether {@code from} calls {@code to}, directly or indirectly, or both are the same
+     * node.
+     */
     boolean leadsTo(Node from, Node to) {
         return callersOf(to).contains(from);
     }
 
-    /** Whether one request can reach both nodes. */
+    /**
+     * Returns whether both nodes have a common direct or indirect caller, so that one request can
+     * reach both.
+     */
     boolean haveOneCaller(Node one, Node other) {
         return !Collections.disjoint(callersOf(one), callersOf(other));
     }

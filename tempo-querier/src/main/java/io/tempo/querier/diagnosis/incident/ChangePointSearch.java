@@ -8,45 +8,55 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Finds the periods in which the bad requests of a signal are far more frequent than in the hour
- * before. A period begins at a step with too many, keeps the limits and the usual level of that
- * moment, and takes the start and the end with the highest likelihood ratio (Levin and Kline, "The
- * cusum test of homogeneity", 1985). What is found thus depends only on the time around it.
+ * Finds the runs of time steps in which the bad (failed or slow) requests of a {@link Signal} are
+ * far more frequent than in the baseline, the hour before.
+ *
+ * <p>A run begins at a step with too many bad requests, and keeps the thresholds and the baseline
+ * of that moment. Its start and end are the ones with the highest likelihood ratio (Levin and
+ * Kline, "The cusum test of homogeneity", 1985). So a run depends only on the time around it, and
+ * not on the range that was queried.
  */
 final class ChangePointSearch {
 
-    /** A period has at least this many times the usual share of bad requests. */
+    /** A run must have at least this many times the baseline's share of bad requests. */
     private static final double FACTOR = 2.5;
 
     /**
-     * The log-likelihood ratio of a period. It is high, since each step of each series is tried.
+     * The log-likelihood ratio that a run must reach. It is high, because every step of every
+     * series is tested.
      */
     private static final double SIGNIFICANT = 12;
 
     /**
-     * The same for its number of bad steps, since the requests of one stall are not independent.
+     * The log-likelihood ratio that a run's number of bad steps must reach. Steps are tested as
+     * well as requests, because the requests of one stall are not independent.
      */
     private static final double SIGNIFICANT_STEPS = 8;
 
-    /** The log-likelihood ratio that shows that a period is over. */
+    /**
+     * The log-likelihood ratio that the steps after a run must reach to show that the run is over.
+     */
     private static final double OVER = 7;
 
-    /** A shorter pause does not end a period. It is a minute at the finest step. */
+    /** A pause must last this many steps to end a run. At the finest step, this is one minute. */
     private static final int PAUSE_STEPS = 6;
 
-    /** After so many steps, a period that has not grown is left as it is. */
+    /** The search stops extending a run that has not grown for this many steps. */
     private static final int PATIENCE_STEPS = TimeGrid.USUAL / 2;
 
-    /** With fewer stored requests before a period, there is no usual level. */
+    /** A baseline needs at least this many stored requests; with fewer, it counts as unknown. */
     static final int LEAST_USUAL_REQUESTS = 5;
 
-    /** Without a usual level, a period has at least this share of bad requests. */
+    /** If the baseline is unknown, a run must have at least this share of bad requests. */
     private static final double MOST = 0.5;
 
-    /** The share that is assumed without a usual level. */
+    /** The share of bad requests that is assumed to be normal if the baseline is unknown. */
     private static final double ASSUMED_SHARE = 0.05;
 
-    /** With so many requests in the last hour, a usual level serves for a minute. */
+    /**
+     * If the last hour has this many requests, its baseline is stable enough to be reused for a
+     * minute.
+     */
     private static final int STEADY_REQUESTS = 300;
 
     private final Signal signal;
@@ -54,18 +64,19 @@ final class ChangePointSearch {
     private final int steps;
     private final double longMillis;
 
-    // The limits and the usual level of the latest step, each once it was needed.
+    // Caches the thresholds and the baseline of the latest step. Each is computed on first use.
     private int latestEnd;
     private Signal.Limits latestLimits;
     private Baseline latestLevel;
 
     /**
-     * A period.
+     * A run of steps with too many bad requests.
      *
      * @param to the step after its last bad request
-     * @param isOver whether later requests show that it has ended
-     * @param badSteps the steps in it that have too many bad requests
-     * @param score its log-likelihood ratio against the usual level
+     * @param isOver whether later requests show that the run has ended
+     * @param usual the baseline that the run is compared with
+     * @param badSteps how many of its steps have too many bad requests
+     * @param score its log-likelihood ratio against the baseline
      */
     record Run(int from, int to, boolean isOver, Baseline usual, int badSteps, double score) {}
 
@@ -77,10 +88,10 @@ final class ChangePointSearch {
     }
 
     /**
-     * The periods of a signal, in the order of their starts.
+     * Returns the runs of a signal, ordered by their start.
      *
-     * @param longMillis without a usual level, bad requests that took so long are a period however
-     *     few they are
+     * @param longMillis if the baseline is unknown, bad requests that took this long together form
+     *     a run, however few they are
      */
     static List<Run> in(Signal signal, TimeGrid grid, double longMillis) {
         return new ChangePointSearch(signal, grid, longMillis).find();
@@ -103,7 +114,8 @@ final class ChangePointSearch {
                     found.add(widened(run, free));
                     free = found.getLast().to;
                 }
-                // After an hour, a period that goes on is the usual level for a worse one.
+                // Resume after the run, but at most an hour after its start. By then an ongoing run
+                // has become the baseline, against which a worse one can be found.
                 step =
                         Math.max(
                                 step,
@@ -114,7 +126,7 @@ final class ChangePointSearch {
         return found;
     }
 
-    /** The step at which the hour ends that a step is compared with. */
+    /** Returns the step at which the baseline for the given step ends. */
     private int usualEnd(int step) {
         int minute = step - step % PAUSE_STEPS;
         return signal.stored(minute - TimeGrid.USUAL, minute) >= STEADY_REQUESTS ? minute : step;
@@ -147,7 +159,10 @@ final class ChangePointSearch {
                 : ASSUMED_SHARE;
     }
 
-    /** Whether some steps have too many bad requests. */
+    /**
+     * Returns whether the steps from {@code from} to before {@code to} have too many bad requests,
+     * compared with the baseline.
+     */
     private static boolean isBad(Baseline usual, int from, int to) {
         double bad = usual.limits().bad(from, to).requests();
         double least =
@@ -165,10 +180,10 @@ final class ChangePointSearch {
         int to = start + 1;
         double best = score(usual, from, to);
         boolean isOver = false;
-        // The steps since the last one without too many bad requests.
+        // The first step after the most recent step that was not bad.
         int latest = start;
         for (int end = to + 1; end <= steps && end - to <= PATIENCE_STEPS && !isOver; end++) {
-            // After the pause, steps without requests change nothing.
+            // Once the pause is long enough, steps without requests change nothing, so skip them.
             if (end - to > PAUSE_STEPS && end < steps && signal.stored(end - 2, end) == 0) {
                 continue;
             }
@@ -181,7 +196,8 @@ final class ChangePointSearch {
                 best = score(usual, from, end);
                 to = end;
             }
-            // A few chance requests may have preceded the real start.
+            // Try a later start too: a few chance errors or slow requests may have preceded the
+            // real one.
             if (isBad && score(usual, latest, end) > best) {
                 best = score(usual, latest, end);
                 from = latest;
@@ -213,18 +229,25 @@ final class ChangePointSearch {
         return new Run(from, to, isOver, usual, badSteps, best);
     }
 
-    /** The log-likelihood ratio for some steps having a share of their own. */
+    /**
+     * Returns the log-likelihood ratio for the given steps having a higher share of bad requests
+     * than the baseline; 0 if they are not bad.
+     */
     private static double score(Baseline usual, int from, int to) {
         if (!isBad(usual, from, to)) {
             return 0;
         }
         RequestSums bad = usual.limits().bad(from, to);
         double all = usual.limits().all(from, to).requests();
-        // Only stored requests are evidence.
+        // Scale down to the stored requests, since requests inferred from sampling weights are no
+        // evidence.
         return divergence(bad.requests(), all, shareOf(usual)) * bad.stored() / bad.requests();
     }
 
-    /** The log-likelihood ratio of the share that was seen against an expected one. */
+    /**
+     * Returns the log-likelihood ratio of the observed share of bad requests against the expected
+     * share.
+     */
     private static double divergence(double bad, double all, double expected) {
         double good = Math.max(0, all - bad);
         return (bad == 0 ? 0 : bad * Math.log(bad / (all * expected)))
@@ -232,8 +255,8 @@ final class ChangePointSearch {
     }
 
     /**
-     * The log-likelihood ratio for the steps after a period having the usual share, and not its
-     * own.
+     * Returns the log-likelihood ratio for the steps from {@code to} to before {@code end} having
+     * the baseline's share of bad requests, rather than the share of the run before them.
      */
     private static double recovery(Baseline usual, int from, int to, int end) {
         Signal.Limits limits = usual.limits();
@@ -249,7 +272,11 @@ final class ChangePointSearch {
         return ratio * all.stored() / all.requests();
     }
 
-    /** Whether the hour before is long enough to tell, and had no such steps all the time. */
+    /**
+     * Returns whether a run stands out from its baseline hour. That hour must have enough requests
+     * for the difference to be significant, and must not have similar bursts all the time. A run
+     * without a known baseline always counts as unusual.
+     */
     private boolean isUnusual(Run run) {
         Baseline usual = run.usual;
         Signal.Limits limits = usual.limits();
@@ -273,7 +300,7 @@ final class ChangePointSearch {
                             && 2 * some * all
                                     >= bad.requests() * limits.all(step, step + 1).requests();
                 };
-        // A run of bad steps counts once, so that an earlier incident does not hide this one.
+        // Consecutive bad steps count once, so that an earlier incident does not hide this one.
         double runs =
                 IntStream.range(usual.end() - TimeGrid.USUAL, usual.end())
                         .filter(step -> isAlike.test(step) && !isAlike.test(step - 1))
@@ -291,7 +318,8 @@ final class ChangePointSearch {
     }
 
     /**
-     * Where bad requests did not occur before, those just before and after a period belong to it.
+     * Extends a run to the bad requests just before and after it, if the hour before had no bad
+     * requests at all.
      */
     private Run widened(Run run, int free) {
         Signal.Limits limits = run.usual.limits();

@@ -12,21 +12,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Some series of times or of calls, in which a request is bad if it has a multiple of the median of
- * its own series.
+ * A {@link Signal} over series of durations or of call counts. A request is bad if its value is at
+ * least a given multiple of the median of its own series.
  */
 final class DelaySignal implements Signal {
 
     /**
-     * The multiples, the highest first. Where twice the median is common, a higher one shows a few
-     * requests that hang.
+     * The multiples of the median that are tried, the highest first. If twice the median is common
+     * in a series, a higher multiple can still reveal a few requests that hang.
      */
     private static final List<Integer> FACTORS = List.of(64, 8, 2);
 
-    /** Less is never a delay, whatever the median. */
+    /** A request must be at least this much slower than the median to count as delayed. */
     private static final double LEAST_DELAY_MICROS = 10_000;
 
-    /** A median needs so many requests. */
+    /**
+     * A series needs this many requests in the baseline hour to have a median. Otherwise it is
+     * ignored.
+     */
     private static final int LEAST_REQUESTS = 5;
 
     private final Map<SeriesKey, TimeSeries> series;
@@ -35,10 +38,13 @@ final class DelaySignal implements Signal {
     /** For each step, the highest bucket that has a request. */
     private final byte[] highest;
 
-    /** For each step and the end, the stored requests before it. */
+    /** Prefix sums: element {@code i} is the number of stored requests before step {@code i}. */
     private final double[] storedBefore;
 
-    /** No limit is lower than this bucket, so most steps need no usual level. */
+    /**
+     * The lowest bucket that any threshold can be in. Steps without a request at or above it are
+     * skipped without computing a baseline.
+     */
     private final int leastBucket;
 
     private DelaySignal(
@@ -50,7 +56,10 @@ final class DelaySignal implements Signal {
         leastBucket = bucketOf(0);
     }
 
-    /** A signal of some series for each multiple, the highest first. */
+    /**
+     * Returns one signal over the given series for each of {@link #FACTORS}, the highest factor
+     * first.
+     */
     static List<Signal> of(Map<SeriesKey, TimeSeries> series, TimeGrid grid) {
         byte[] highest = new byte[grid.steps()];
         double[] storedBefore = new double[grid.steps() + 1];
@@ -91,13 +100,16 @@ final class DelaySignal implements Signal {
                 : new BucketLimits(judged, new HashMap<>(), new HashMap<>());
     }
 
-    /** The bucket that begins nearest to the limit for a median. */
+    /**
+     * Returns the lowest bucket that counts as slow for a median: the bucket that begins nearest to
+     * the threshold.
+     */
     private int bucketOf(double medianMicros) {
         double limit = factor * Math.max(medianMicros, (medianMicros + LEAST_DELAY_MICROS) / 2);
         return Math.max(1, RouteSeries.bucketOf(limit * Math.pow(2, 0.25)));
     }
 
-    /** A series with its first bad bucket. */
+    /** One series, with the lowest bucket whose requests count as bad. */
     private record Judged(SeriesKey key, TimeSeries series, int bucket) implements Limits {
         @Override
         public RequestSums all(int from, int to) {
@@ -116,8 +128,9 @@ final class DelaySignal implements Signal {
     }
 
     /**
-     * A search asks about the same steps many times, and a sum may have hundreds of terms. So the
-     * sums of all requests and of the bad ones before a step are kept.
+     * The thresholds of several series together. The search asks for the same steps many times, and
+     * a sum may cover hundreds of series. So the prefix sums of all requests and of the bad
+     * requests are cached.
      */
     private record BucketLimits(
             List<Judged> judged,

@@ -6,16 +6,20 @@ import java.util.IntSummaryStatistics;
 import java.util.stream.IntStream;
 
 /**
- * A fault with its times, in the series in which it was found. Times are unix seconds.
+ * A {@link Fault} with its start and end, and the series in which it was found. Times are Unix
+ * seconds.
  *
- * @param end the second after its last step; of an ongoing one, the end of the time range
+ * @param end the second after the fault's last step; if it is ongoing, the end of the queried time
+ *     range
  */
 record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boolean isOngoing) {
 
-    /** A period without later requests is taken to go on for so many steps. */
+    /**
+     * If no later requests show that an anomaly is over, it counts as ongoing for this many steps.
+     */
     private static final int UNCERTAIN_STEPS = 2 * TimeGrid.SLICE;
 
-    /** The finding as it is at the end of a time range. */
+    /** Returns the incident for a fault, as seen at the end of the queried time range. */
     static DetectedIncident of(Fault fault, SeriesSet series, long rangeEnd) {
         TimeGrid grid = series.grid();
         Anomaly worst = fault.worst();
@@ -56,18 +60,22 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         return kind() == Anomaly.Kind.SILENCE || kind() == Anomaly.Kind.BLACKOUT;
     }
 
-    /** Whether most requests have failed for as long as was looked back. */
+    /**
+     * Returns whether the errors have no baseline, because most requests have failed for as far
+     * back as was read.
+     */
     boolean isFailing() {
         return kind().isError() && fault.main().noneMatch(Anomaly::hasUsualLevel);
     }
 
-    /** Whether it may go on beyond the time that was read. */
+    /** Returns whether the incident may continue beyond the time that was read. */
     boolean isCutOff() {
         return isOngoing && fault.worst().to() + UNCERTAIN_STEPS >= series.grid().steps();
     }
 
     /**
-     * Whether it reaches into a range. A silence must have missed some requests by the end of that.
+     * Returns whether the incident overlaps a time range. A silence that outlasts the range must
+     * already have lasted long enough, and missed enough requests, by the range's end.
      */
     boolean isIn(Selection range) {
         Anomaly worst = fault.worst();

@@ -8,7 +8,7 @@ import io.tempo.core.index.tracerows.SeriesKey;
 import java.util.List;
 import java.util.Map;
 
-/** Some requests, of which those with an error are bad. */
+/** A {@link Signal} in which the requests with an error are the bad ones. */
 record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
         implements Signal, Signal.Limits {
 
@@ -27,7 +27,10 @@ record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
         return this;
     }
 
-    /** An error may count in a later step than its request, whose span may also be missing. */
+    /**
+     * Returns at least as many requests as there are errors. An error may be counted in a later
+     * step than its request, and the request's span may be missing.
+     */
     @Override
     public RequestSums all(int from, int to) {
         RequestSums all = requests.between(from, to);

@@ -15,12 +15,16 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The periods that have one cause. Not thread-safe. */
+/**
+ * A group of anomalies that have one cause, such as the errors of three services whose database is
+ * down. Each fault becomes one incident. Not thread-safe.
+ */
 final class Fault {
 
     /**
-     * The time between two services is the fault of the callee, unless the caller is slow towards
-     * others.
+     * Time lost between two services is blamed fully on the callee, and with this slightly lower
+     * weight on the caller. So the caller is the suspect only if it is also slow towards other
+     * services.
      */
     private static final double CALLER_BLAME = 0.99;
 
@@ -28,14 +32,18 @@ final class Fault {
             Comparator.comparing(Anomaly::kind).thenComparingDouble(anomaly -> -anomaly.harm());
 
     /**
-     * Periods with this share of the greatest harm may take the lead at any time. An id and the
-     * labels of an alert come from the first of them by name, and so stay the same.
+     * Anomalies with at least this share of the greatest harm could become the worst at any time.
+     * The incident's id and its alert's labels come from the alphabetically first of them, so that
+     * they stay stable.
      */
     private static final double LEADING_SHARE = 0.3;
 
     private final CallGraph graph;
 
-    /** The first is the worst, and decides which others belong to the fault. */
+    /**
+     * The anomalies of this fault. The first is the worst, and decides which others belong to the
+     * fault.
+     */
     private final List<Anomaly> anomalies = new ArrayList<>();
 
     private Fault(CallGraph graph, Anomaly first) {
@@ -43,10 +51,11 @@ final class Fault {
         anomalies.add(first);
     }
 
-    /** The faults that did harm. */
+    /** Groups anomalies into faults. Each fault has at least one harmful anomaly. */
     static List<Fault> among(List<Anomaly> anomalies, CallGraph graph) {
         List<Fault> faults = new ArrayList<>();
-        // A fault begins with a harmful period, which all the others may then join.
+        // Harmful anomalies come first, since only they can start a fault. The others can only join
+        // one.
         Comparator<Anomaly> order =
                 Comparator.comparing((Anomaly one) -> !one.isHarmful()).thenComparing(CAUSES_FIRST);
         for (Anomaly anomaly : anomalies.stream().sorted(order).toList()) {
@@ -83,8 +92,8 @@ final class Fault {
                 return true;
             }
         }
-        // The calls of one slow service are rare in some routes, whose periods thus have vague
-        // edges.
+        // Some routes call a slow service only rarely, so the start and end of their anomalies are
+        // vague. A partial overlap is then enough.
         boolean isSameDelay =
                 worst.kind() == Anomaly.Kind.DELAY
                         && next.kind() == worst.kind()
@@ -103,12 +112,18 @@ final class Fault {
                                 .anyMatch(known -> known.isHarmful() && areRelated(known, next)));
     }
 
-    /** A period that begins an hour into another is compared with that, and so is worse. */
+    /**
+     * Returns whether two anomalies begin less than an hour apart. An anomaly that begins later has
+     * the earlier one as its baseline, and so is a separate, worse fault.
+     */
     private static boolean isOneLevel(Anomaly known, Anomaly next) {
         return Math.abs(next.from() - known.from()) < TimeGrid.USUAL;
     }
 
-    /** Whether both are failures of one service, and one of them counts all its failures. */
+    /**
+     * Returns whether both anomalies are failures of one service, and {@code other} counts all
+     * failures of that service together.
+     */
     private static boolean isPartOf(Anomaly one, Anomaly other) {
         return one.kind() == Anomaly.Kind.FAILURES
                 && other.kind() == one.kind()
@@ -125,7 +140,7 @@ final class Fault {
         if (known.kind() == Anomaly.Kind.FAILURES
                 && next.kind() == Anomaly.Kind.OTHER_ERRORS
                 && cause.equals(other)) {
-            // A failure does not explain why other requests are refused.
+            // A failure does not explain why requests to other routes are refused.
             Set<String> routes =
                     known.buckets().keySet().stream()
                             .map(SeriesKey::route)
@@ -147,7 +162,10 @@ final class Fault {
         return anomalies;
     }
 
-    /** Its larger periods of the worst one's kind that began and ended with that. */
+    /**
+     * Returns the worst anomaly, and the others of its kind that coincide with it and have at least
+     * a tenth of its harm.
+     */
     Stream<Anomaly> main() {
         return anomalies.stream()
                 .filter(
@@ -158,7 +176,10 @@ final class Fault {
                                                         && one.harm() >= worst().harm() / 10)));
     }
 
-    /** What is most likely at fault, among its periods of a kind. */
+    /**
+     * Returns the service or dependency that is most likely to blame for this fault's anomalies of
+     * the given kind.
+     */
     CallGraph.Node suspect(Anomaly.Kind kind) {
         Optional<Anomaly> repeating = moreCalls(kind);
         if (repeating.isPresent()) {
@@ -177,7 +198,7 @@ final class Fault {
         }
         CallGraph.Node most =
                 Collections.max(blame.entrySet(), Map.Entry.comparingByValue()).getKey();
-        // A service that fails together with a dependency of its own fails because of that.
+        // If a service fails together with one of its dependencies, blame the dependency.
         return !kind.isError()
                 ? most
                 : blame.keySet().stream()
@@ -191,7 +212,10 @@ final class Fault {
                         .orElse(most);
     }
 
-    /** The period of more calls that explains most of the added time, if there is one. */
+    /**
+     * Returns an anomaly of "more calls" that explains at least half as much added time as the
+     * worst anomaly, if there is one.
+     */
     private Optional<Anomaly> moreCalls(Anomaly.Kind kind) {
         List<Anomaly> all = worstOfEachSubject(kind);
         return all.stream()
@@ -203,8 +227,9 @@ final class Fault {
     }
 
     /**
-     * The worst period of a kind that points to the suspect. Errors of the suspect's own come
-     * first. Of the leading callers of a dependency, it is that of the first by name.
+     * Returns the anomaly of the given kind that best represents the cause: the worst one that
+     * points to the suspect, preferring the suspect's own errors. If the suspect is a dependency
+     * with several badly hit callers, it takes the anomaly of the alphabetically first caller.
      */
     Anomaly cause(Anomaly.Kind kind) {
         List<Anomaly> leading = leading(kind);
@@ -213,7 +238,10 @@ final class Fault {
                 : Collections.min(leading, Comparator.comparing(one -> one.subject().service()));
     }
 
-    /** The error that tells this fault from others of its suspect. */
+    /**
+     * Returns the id of the error that distinguishes this fault from other faults with the same
+     * suspect.
+     */
     String errorOf(Anomaly.Kind kind) {
         String service = cause(kind).subject().service();
         return leading(kind).stream()
@@ -224,7 +252,9 @@ final class Fault {
                 .orElseThrow();
     }
 
-    /** The periods of a kind that could be called its cause, the worst first. */
+    /**
+     * Returns the anomalies of the given kind that are candidates for the cause, the worst first.
+     */
     private List<Anomaly> leading(Anomaly.Kind kind) {
         Optional<Anomaly> repeating = moreCalls(kind);
         if (repeating.isPresent()) {
@@ -245,7 +275,10 @@ final class Fault {
         return causes.stream().filter(one -> one.harm() >= least).toList();
     }
 
-    /** The operation of a silent consumer; "" unless it is the only one of its service. */
+    /**
+     * Returns the operation of the consumer that went silent; "" unless it is the only silent one
+     * of its service.
+     */
     String silentConsumer() {
         SeriesKey cause = cause(worst().kind()).subject();
         boolean isOnly =
@@ -256,7 +289,10 @@ final class Fault {
         return isOnly ? cause.route() : "";
     }
 
-    /** A route in which the delay of a period is at least twice as long, if there is one. */
+    /**
+     * Returns an anomaly of a single route in which the given delay is at least twice as long, and
+     * which begins or ends at another time.
+     */
     Optional<Anomaly> slowerThan(Anomaly delay) {
         ToDoubleFunction<Anomaly> millis = one -> one.inside().some().meanMillis();
         return anomalies.stream()
@@ -268,8 +304,9 @@ final class Fault {
     }
 
     /**
-     * The same subject in its worst route, whose figures are not diluted by the others. Of
-     * failures, all count.
+     * Returns the anomaly of the same subject in its worst route, whose figures are not diluted by
+     * healthy routes. For failures, that anomaly may count all failures of the route. Without such
+     * a route, it returns the argument.
      */
     Anomaly inOneRoute(Anomaly anomaly) {
         return anomalies.stream()
@@ -286,7 +323,10 @@ final class Fault {
         return graph;
     }
 
-    /** The signals of one subject count the same requests. The worst comes first. */
+    /**
+     * Returns the worst anomaly of the given kind for each subject, the worst first. Anomalies of
+     * one subject count the same requests, so only one of them is kept.
+     */
     List<Anomaly> worstOfEachSubject(Anomaly.Kind kind) {
         Map<SeriesKey, Anomaly> worst = new LinkedHashMap<>();
         anomalies.stream()
@@ -298,7 +338,10 @@ final class Fault {
         return named.isEmpty() ? List.copyOf(worst.values()) : named;
     }
 
-    /** Whether another fault, which was found in fewer traces, is the same. */
+    /**
+     * Returns whether another fault, which was found among the traces of a filter, is the same as
+     * this one.
+     */
     boolean covers(Fault other) {
         return other.main()
                 .anyMatch(

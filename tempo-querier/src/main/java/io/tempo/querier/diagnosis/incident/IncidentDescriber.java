@@ -26,14 +26,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Describes a finding by the rows of its time: its cause, its harm and one figure. For one thread.
+ * Turns a {@link DetectedIncident} into the incident that users see. It reads the index rows of the
+ * incident's time to describe the cause, the harm and one key figure. Not thread-safe.
  */
 final class IncidentDescriber {
 
     private static final int MAX_CONSEQUENCES = 3;
     private static final int MAX_ROUTES = 5;
 
-    /** Once split traces are joined, at least this share of a period's errors must remain. */
+    /**
+     * An incident of errors is dropped unless this share of its errors remains once split traces
+     * are joined.
+     */
     private static final double CONFIRMED_SHARE = 0.2;
 
     private final DetectedIncident finding;
@@ -42,7 +46,10 @@ final class IncidentDescriber {
     private final boolean withAttributes;
     private final IncidentText wording;
 
-    /** The period that names the incident, and the one that has its figure. */
+    /**
+     * The anomaly that names the incident. {@code measured} is the anomaly that provides its key
+     * figure.
+     */
     private Anomaly cause;
 
     private Anomaly measured;
@@ -53,7 +60,7 @@ final class IncidentDescriber {
     private double requests;
     private boolean isEstimate;
 
-    /** Whether most of these requests failed, as their joined traces show. */
+    /** Whether most of the affected requests failed, according to their joined traces. */
     private boolean hasFailed;
 
     private List<ErrorReport.Root> routes = List.of();
@@ -64,8 +71,8 @@ final class IncidentDescriber {
     private long lastMillis;
 
     /**
-     * The population has the traces of the query in the time of the finding, and counts their
-     * errors.
+     * Creates a describer. {@code population} must hold the queried traces in the time of the
+     * incident, and count their errors.
      */
     IncidentDescriber(DetectedIncident finding, Population population, boolean withAttributes) {
         this.finding = finding;
@@ -83,7 +90,7 @@ final class IncidentDescriber {
         lastMillis = 1000 * finding.end() - 1;
     }
 
-    /** The incident; empty if it hit none of the traces. */
+    /** Returns the described incident; empty if it affected none of the population's traces. */
     Optional<Incident> incident(IncidentReport.Comparison compared) throws InterruptedException {
         boolean hits =
                 finding.isSilence()
@@ -92,7 +99,8 @@ final class IncidentDescriber {
         if (!hits) {
             return Optional.empty();
         }
-        // The first and the last request give the times within their steps.
+        // Refine the start and the end within their steps, from the first and last affected
+        // request.
         long step = 1000L * finding.series().grid().stepSeconds();
         long start = Math.clamp(firstMillis, 1000 * finding.start(), 1000 * finding.start() + step);
         long end = 1000 * finding.end();
@@ -137,7 +145,10 @@ final class IncidentDescriber {
                         compared));
     }
 
-    /** The version of another service says nothing about the one that is at fault. */
+    /**
+     * Returns the new release behind the incident, or null. A release of the service that saw the
+     * anomaly is ignored if another service is the suspect.
+     */
     private IncidentReport.Release release() {
         CallGraph.Node suspect = fault.suspect(cause.kind());
         boolean isOwn = !suspect.isService() || suspect.name().equals(cause.subject().service());
@@ -146,7 +157,7 @@ final class IncidentDescriber {
 
     private boolean describeSilence() {
         kind = "fewer_calls";
-        // The first and the last step lie only in part within the silence.
+        // Ignore the first and the last step, which the silence covers only in part.
         boolean isTotal =
                 finding.series()
                                 .sum(cause.buckets().keySet())
@@ -242,7 +253,7 @@ final class IncidentDescriber {
                             .shared(population, example);
         }
         title = wording.errors(cause, first);
-        // Time-outs are the consequence of what was slow below them.
+        // Time-outs are the consequence of a slow callee, so name the delay as the cause.
         if (IncidentText.isTimeout(first)
                 && fault.anomalies().stream()
                         .anyMatch(one -> one.kind() == Anomaly.Kind.DELAY && one.isHarmful())) {
@@ -256,7 +267,10 @@ final class IncidentDescriber {
         return true;
     }
 
-    /** An error may get another key when its trace is joined, but stays in its operation. */
+    /**
+     * Returns whether an error group belongs to an anomaly's subject. An error may get another key
+     * when its trace is joined, so an error without a group of its own is matched by its operation.
+     */
     private static boolean isOf(ErrorReport.Group group, SeriesKey subject, Set<String> ids) {
         if (ids.contains(subject.error())) {
             return group.id().equals(subject.error());
@@ -355,7 +369,10 @@ final class IncidentDescriber {
                 .toList();
     }
 
-    /** A slower route, and the worst period of each other suspect unless it repeats the cause. */
+    /**
+     * Describes the consequences of the fault: a route that is slower still, and the worst anomaly
+     * of each other suspect unless it only repeats the cause.
+     */
     private List<String> consequences() {
         Set<CallGraph.Node> told = new HashSet<>(List.of(fault.graph().suspectOf(cause.subject())));
         Stream<String> others =

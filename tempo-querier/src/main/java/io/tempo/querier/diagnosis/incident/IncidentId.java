@@ -13,10 +13,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Names an incident by its first step and its cause, such as {@code 20260314-090700-3fa9c1}. The
- * incident can thus be found again, although nothing is stored.
+ * Identifies an incident by its start and a hash of its cause, such as {@code
+ * 20260314-090700-3fa9c1}. With the id, an incident can be found again although incidents are not
+ * stored.
  *
- * @param second in unix time; the text has it in UTC
+ * @param second the start in Unix seconds; the text shows it in UTC
  * @param cause six hexadecimal digits
  */
 public record IncidentId(long second, String cause) {
@@ -37,7 +38,7 @@ public record IncidentId(long second, String cause) {
                         .substring(0, 6));
     }
 
-    /** Reads a {@link #text}; empty if it is none. */
+    /** Parses the {@link #text} of an id; empty if the text is not a valid id. */
     public static Optional<IncidentId> parse(String text) {
         Matcher parts = TEXT.matcher(text);
         try {
@@ -54,6 +55,7 @@ public record IncidentId(long second, String cause) {
         }
     }
 
+    /** Returns the id as users see it, such as {@code 20260314-090700-3fa9c1}. */
     public String text() {
         return TIME.format(Instant.ofEpochSecond(second)) + "-" + cause;
     }

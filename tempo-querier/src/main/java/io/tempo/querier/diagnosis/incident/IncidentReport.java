@@ -7,11 +7,13 @@ import io.tempo.querier.diagnosis.errors.ErrorReport;
 import java.util.List;
 
 /**
- * What went wrong in a time range. Shares are from 0 to 1, and durations in milliseconds.
+ * The incidents of a time range, as {@code /api/incidents} returns them. Shares are from 0 to 1,
+ * and durations are in milliseconds.
  *
- * @param incidents the ongoing ones first, the worst first; then those that ended last
+ * @param incidents ongoing incidents first, the worst first; then ended ones, the most recent first
  * @param stepMs the precision of starts and ends
- * @param changes the comparison of the first incident, with values; may be null
+ * @param changes the comparison of the first incident with its baseline, including attribute
+ *     values; may be null
  */
 public record IncidentReport(
         List<Incident> incidents, long stepMs, ChangeReport changes, List<String> warnings) {
@@ -19,29 +21,33 @@ public record IncidentReport(
     /**
      * One fault, and the harm that it did.
      *
-     * @param id as in {@link IncidentId}
-     * @param kind errors, slower, more_calls or fewer_calls; or failing, if most requests have
-     *     failed for as long as was looked back, so that there is no figure before
-     * @param service the one that is most likely at fault, or that calls the dependency which is;
-     *     "" if all services are silent
+     * @param id see {@link IncidentId}
+     * @param kind errors, slower, more_calls, fewer_calls or failing. "failing" means that most
+     *     requests have failed for as far back as was read, so that there is no baseline
+     * @param service the service that is most likely at fault, or that calls the dependency at
+     *     fault; "" if all services are silent
      * @param title the cause in a few words
-     * @param harm the requests that were hit and their routes, in words
+     * @param harm the affected requests and their routes, in words
      * @param figure {@code before} and {@code inside} in words
-     * @param text these three in one line
-     * @param startUnixMs may be before the time range
-     * @param endUnixMs may be after it; of an ongoing one, the end of the time range
-     * @param before by kind: the share of requests with the error, the time that a request spends
-     *     there, its calls, or the requests a minute; likewise {@code inside}
-     * @param requests those that had the error or were slow; of a silence, those that still came
+     * @param text the title, the harm and the figure in one line
+     * @param startUnixMs may be before the queried time range
+     * @param endUnixMs may be after the queried time range; for an ongoing incident, the end of
+     *     that range
+     * @param before the key figure in the baseline. Depending on the kind, it is the share of
+     *     requests with the error, the time that a request spends in the slow place, the calls of a
+     *     request, or the requests a minute
+     * @param inside the key figure during the incident
+     * @param requests the requests that had the error or were slow; for a silence, the requests
+     *     that still arrived
      * @param routes the root operations of these requests, the most frequent first
-     * @param cause the group of errors; null for other kinds
-     * @param shared what the failed or slow calls have in common
-     * @param release the version of the affected spans, if that was new; may be null
+     * @param cause the error group behind the incident; null unless it is about errors
+     * @param shared the attribute values that the failed or slow calls have in common
+     * @param release the version of the affected spans, if that version was new; may be null
      * @param consequences up to three other changes that belong to the same fault
-     * @param query TraceQL for the spans of the operation
+     * @param query TraceQL that finds the spans of the operation
      * @param example one of the affected spans; may be null
-     * @param compared the times for which {@code /api/changes} has the details; null if it is
-     *     failing
+     * @param compared the time ranges to pass to {@code /api/changes} for details; null for the
+     *     kind "failing"
      */
     public record Incident(
             String id,
@@ -71,13 +77,19 @@ public record IncidentReport(
     /**
      * The error behind an incident.
      *
-     * @param group its id in {@code /api/errors}
+     * @param group the id of the error's group in {@code /api/errors}
      */
     public record Cause(String group, String exceptionType, String message) {}
 
-    /** A version, and the one that ran just before it. */
+    /**
+     * A newly deployed version, with the version that ran just before it and the time of its first
+     * request.
+     */
     public record Release(String version, String previous, long startUnixMs) {}
 
-    /** The parameters of {@code /api/changes} with these names, in unix seconds. */
+    /**
+     * The time ranges of an incident and of its baseline, in Unix seconds. The fields are the
+     * parameters of {@code /api/changes} with the same names.
+     */
     public record Comparison(long start, long end, long baselineStart, long baselineEnd) {}
 }

@@ -15,9 +15,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The sentences of an incident.
+ * Writes the sentences that describe an incident to users.
  *
- * @param services gives the name in answers for the full name of a service
+ * @param services maps the full name of a service to the name that is shown
  */
 record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid grid) {
 
@@ -32,13 +32,16 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     private static final Pattern TIMEOUT =
             Pattern.compile("(?i)time(d | |d|-)?out|deadline.exceeded");
 
-    /** The name of a database, such as {@code postgresql db-1:5433/orders}. */
+    /**
+     * Matches the name of a database, such as {@code postgresql db-1:5433/orders}, and captures the
+     * system and the database.
+     */
     private static final Pattern DATABASE = Pattern.compile("(\\S+) [^ /]+/(\\D.*)");
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm:ss 'UTC'").withZone(ZoneOffset.UTC);
 
-    /** A figure before and during a period, and both in words. */
+    /** A key figure before and during an anomaly, and a text that states both. */
     record Figure(double before, double inside, String text) {}
 
     String shown(String service) {
@@ -57,7 +60,10 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         return nameOf(CallGraph.service(anomaly.subject().service()));
     }
 
-    /** The suspect if that is a service, and else the service that calls it. */
+    /**
+     * Returns the service to show for an incident: the suspect if that is a service, and otherwise
+     * the service that calls the suspect.
+     */
     String serviceOf(Anomaly cause, CallGraph.Node suspect) {
         String service = suspect.isService() ? suspect.name() : cause.subject().service();
         return service.isEmpty() ? "" : shown(service);
@@ -71,7 +77,10 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         return group.exceptionType() + " " + group.code() + " " + group.message();
     }
 
-    /** Such as "postgresql shop refuses connections", or "orders throws NumberFormatException". */
+    /**
+     * Returns the title for an incident of errors, such as "postgresql shop refuses connections" or
+     * "orders throws NumberFormatException".
+     */
     String errors(Anomaly cause, ErrorReport.Group group) {
         CallGraph.Node suspect = graph.suspectOf(cause.subject());
         String name = nameOf(suspect);
@@ -103,7 +112,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         return delay.subject().kind() == SeriesKey.Kind.CALLS;
     }
 
-    /** Such as "postgresql shop is slow for catalog". */
+    /** Returns the title for a delay, such as "postgresql shop is slow for catalog". */
     String delay(Anomaly delay, CallGraph.Node suspect) {
         SeriesKey subject = delay.subject();
         String owner = ownerOf(delay);
@@ -127,13 +136,17 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         };
     }
 
-    /** Such as "postgresql shop is slow for 3 services". */
+    /**
+     * Returns the title for a dependency with several delayed callers, such as "postgresql shop is
+     * slow for 3 services".
+     */
     String slowFor(CallGraph.Node dependency, long services) {
         return nameOf(dependency) + " is slow for " + Figures.count(services, "service");
     }
 
     /**
-     * A collector that is late looks like a service that is down, so this says only what was sent.
+     * Returns the title for a silence. A late collector looks the same as a service that is down,
+     * so the title says only what was sent and does not claim an outage.
      */
     String silence(Anomaly silence, String consumer, boolean isOngoing, boolean isTotal) {
         if (silence.subject().kind() != SeriesKey.Kind.REQUESTS) {
@@ -154,7 +167,10 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                         : "");
     }
 
-    /** The harm of a silence. That of an ongoing one counts up to the end of the time range. */
+    /**
+     * Describes the harm of a silence, such as "about 120 requests are missing". An ongoing silence
+     * is counted up to the end of the time range.
+     */
     String missing(Anomaly silence, DetectedIncident finding) {
         int end = Math.min(silence.to(), grid.stepOf(finding.end() + grid.stepSeconds() - 1));
         if (silence.subject().kind() == SeriesKey.Kind.QUEUE) {
@@ -175,7 +191,10 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                                                 : "request"));
     }
 
-    /** Such as "242 requests failed in GET /products and POST /checkout". */
+    /**
+     * Describes the harm of an incident, such as "242 requests failed in GET /products and POST
+     * /checkout".
+     */
     String harm(
             Anomaly.Kind kind, long requests, boolean isEstimate, List<ErrorReport.Root> routes) {
         String verb =
@@ -242,7 +261,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                                 + Figures.duration(inside.meanMillis()));
     }
 
-    /** A period that follows from the cause of an incident, in one line. */
+    /** Describes in one line an anomaly that is a consequence of an incident's cause. */
     String consequence(Anomaly anomaly) {
         String what =
                 switch (anomaly.kind()) {
@@ -254,7 +273,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         return what + ": " + figure(anomaly).text();
     }
 
-    /** A route that suffers more from a delay than the figure of its incident says. */
+    /** Describes a route that a delay hits harder than the incident's key figure suggests. */
     String slowerRoute(Anomaly delay) {
         return cut(delay.subject().route(), MAX_NAME) + " is slower still: " + figure(delay).text();
     }

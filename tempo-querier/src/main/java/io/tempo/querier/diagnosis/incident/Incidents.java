@@ -18,39 +18,68 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Finds the incidents of a selection. Calls block, and fail as those of the source do. */
+/**
+ * Finds the incidents in the time range of a {@link Selection}. It detects anomalies in the time
+ * series of routes, groups them into faults, and describes each fault. Methods block, and fail in
+ * the same ways as those of {@link DiagnosisSession}.
+ */
 public final class Incidents {
 
-    /** Each incident costs a pass over the rows of its time. */
+    /**
+     * Limits the incidents in a report, since describing each one costs a pass over the index rows
+     * of its time.
+     */
     private static final int MAX_INCIDENTS = 50;
 
-    /** The attributes of so many incidents are compared, which reads their traces. */
+    /**
+     * Attributes are compared only for this many incidents, since that requires reading their
+     * traces.
+     */
     private static final int WITH_ATTRIBUTES = 3;
 
-    /** The hour of the usual level, and an hour for the start of what is already under way. */
+    /**
+     * How many steps before the range are read: an hour for the baseline, and another hour to find
+     * the start of an incident that is already under way.
+     */
     private static final int STEPS_BEFORE = 2 * TimeGrid.USUAL;
 
-    /** So many steps after the range show whether an incident has ended; if not, more are read. */
+    /**
+     * How many steps after the range are read to see whether an incident has ended. The second
+     * number applies if the first was not enough.
+     */
     private static final List<Integer> STEPS_AFTER =
             List.of(3 * TimeGrid.SLICE, 6 * TimeGrid.USUAL);
 
-    /** The spans of the last minute are costly to read, so only a range that has them does. */
+    /**
+     * The spans of the last minute are costly to read, so they are read only if the queried range
+     * itself includes them.
+     */
     private static final long RECENT_SECONDS = 60;
 
-    /** SDKs export every five seconds, and collectors add their own delay. */
+    /**
+     * Spans of the last seconds may not have arrived yet, so their absence is no silence. SDKs
+     * export every five seconds, and collectors add their own delay.
+     */
     private static final long ARRIVAL_SECONDS = 15;
 
-    /** A filter has no stored series, so it looks back less far if that adds more traces. */
+    /**
+     * A query with a filter cannot use stored series and must count traces. It looks back less far
+     * if the time before the range has more traces than this.
+     */
     private static final double FILTERED_TRACES = 1_000_000;
 
     /**
-     * The start of an incident may be so much later than that in an id which was made during it.
+     * An id that was issued during an incident still matches if the incident's start has since
+     * moved later by up to this many seconds.
      */
     private static final long MOVED_SECONDS = 600;
 
     private static final long DAY_SECONDS = 86_400;
 
-    /** Of a baseline, if its incident is shorter. */
+    /**
+     * The preferred least length of a baseline, in steps. A longer incident gets a baseline of its
+     * own length, up to an hour at the finest step.
+     */
     private static final int BASELINE_STEPS = 4 * TimeGrid.SLICE;
 
     private static final int LEAST_BASELINE_STEPS = 6;
@@ -69,20 +98,20 @@ public final class Incidents {
     private final int stepSeconds;
     private final long rangeEnd;
 
-    /** Also those that ended before the range. */
+    /** All detected incidents, including those that ended before the queried range. */
     private final List<DetectedIncident> findings = new ArrayList<>();
 
     private final Set<String> warnings = new LinkedHashSet<>();
 
-    /** The findings that have silenced a service in which the filter had traces. */
+    /** The incidents that silenced a service in which the filter had matching traces. */
     private final Set<DetectedIncident> silencing = new HashSet<>();
 
-    /** The traces of the filter; null without one. */
+    /** The traces that the filter selects; null if there is no filter. */
     private Population filtered;
 
-    /** What an answer has beside the incidents and their figures. */
+    /** Optional content of a report, beyond the incidents and their figures. */
     public enum Detail {
-        /** What the calls of the first incidents share. */
+        /** The attribute values that the affected calls share, for the first few incidents. */
         ATTRIBUTES,
         /** The comparison of the first incident with the time before. */
         CHANGES
@@ -103,7 +132,10 @@ public final class Incidents {
         }
     }
 
-    /** The incidents that reach into the time range, and hit a request that the query selects. */
+    /**
+     * Returns the incidents that overlap the selection's time range and affected a request that its
+     * filter selects.
+     */
     public static IncidentReport find(
             DiagnosisSession session, Selection selection, Set<Detail> details)
             throws InterruptedException {
@@ -112,10 +144,10 @@ public final class Incidents {
     }
 
     /**
-     * The incident with an id, or none. The start in the id of an ongoing incident may still move,
-     * so it is the nearest one with the same cause.
+     * Returns a report with the incident that has the given id, or an empty report. The start of an
+     * ongoing incident may still move, so the nearest incident with the same cause is taken.
      *
-     * @param query a TraceQL search, as the one that listed it
+     * @param query the TraceQL search with which the incident was listed
      */
     public static IncidentReport withId(
             DiagnosisSession session, String query, IncidentId id, Set<Detail> details)
@@ -126,7 +158,8 @@ public final class Incidents {
         Optional<DetectedIncident> found = all.nearest(id);
         if (found.filter(DetectedIncident::isOngoing).isPresent()
                 && all.rangeEnd < session.now().getEpochSecond()) {
-            // Its figures then reach up to the present, as far as one range can.
+            // The incident outlasts the first range. Search the longest range with the finest step,
+            // so that its figures reach as close to the present as possible.
             all = new Incidents(session, Selection.of(query, start, start + 6 * hour));
             found = all.nearest(id);
         }
@@ -164,7 +197,10 @@ public final class Incidents {
         }
     }
 
-    /** The last second that is read in order to look so many seconds beyond the range. */
+    /**
+     * Returns the last second to read in order to look {@code seconds} beyond the range, without
+     * entering the most recent minute.
+     */
     private long horizonAfter(long seconds) {
         return Math.max(
                 rangeEnd,
@@ -189,7 +225,10 @@ public final class Incidents {
                 session::holdJoin);
     }
 
-    /** Adds what hits so few requests that it stands out only among those of the filter. */
+    /**
+     * Adds the incidents that affect so few requests that they stand out only among the filter's
+     * traces.
+     */
     private void findInFilteredTraces() throws InterruptedException {
 
         long start = selection.startSeconds();
@@ -207,7 +246,8 @@ public final class Incidents {
         Selection time =
                 selection.during(Math.max(0, after > 0 ? grid.firstSecond() : start - back), end);
         filtered = Population.of(session, time, time.seconds());
-        // The steps have the same numbers as those of all traces, so that periods can be compared.
+        // Number the steps as in the search of all traces, so that the anomalies of both can be
+        // compared.
         TimeGrid shared = gridUpTo(end);
         SeriesSet series = new SeriesSet(shared, filtered.routes(stepSeconds), session::holdJoin);
         warnings.addAll(filtered.warnings());
@@ -224,7 +264,8 @@ public final class Incidents {
                 .forEach(silencing::add);
         for (Fault fault : Fault.among(AnomalyDetector.in(series), new CallGraph(series))) {
             DetectedIncident finding = DetectedIncident.of(fault, series, rangeEnd);
-            // Among the traces of a query for errors, any rare error seems to fail all requests.
+            // If the filter selects errors, any rare error seems to fail all requests, so skip such
+            // findings.
             if (!finding.isFailing()
                     && known.stream().noneMatch(one -> one.fault().covers(fault))) {
                 findings.add(finding);
@@ -248,7 +289,10 @@ public final class Incidents {
         return found;
     }
 
-    /** Whether the same traffic stopped at about the same time on the day before. */
+    /**
+     * Returns whether the traffic of a silence also stopped at about the same time on the day
+     * before.
+     */
     private boolean isDaily(DetectedIncident silence) throws InterruptedException {
         long start = silence.start() - DAY_SECONDS;
         long margin = Math.max(600, 2L * stepSeconds);
@@ -291,7 +335,8 @@ public final class Incidents {
                     new IncidentDescriber(one, populationOf(one, selection), withAttributes)
                             .incident(times);
             if (incident.isEmpty() && silencing.contains(one)) {
-                // A service that is down has no spans in the requests that it fails.
+                // A service that is down has no spans in the requests that fail because of it, so
+                // the filter misses them. Use all traces instead.
                 incident =
                         new IncidentDescriber(
                                         one,
@@ -308,7 +353,10 @@ public final class Incidents {
         return new IncidentReport(incidents, 1000L * stepSeconds, changes, List.copyOf(warnings));
     }
 
-    /** Some traces in the time of a finding. What has always failed counts only in the range. */
+    /**
+     * Returns the selected traces in the time of an incident. If requests have failed all along,
+     * only the queried range is counted.
+     */
     private Population populationOf(DetectedIncident finding, Selection traces)
             throws InterruptedException {
         long start =
@@ -334,9 +382,9 @@ public final class Incidents {
     }
 
     /**
-     * The steps at the edges are only in part within the incident, so a longer one does without
-     * them. The baseline avoids the incidents that ended before, or else the recovery from one
-     * would be a change.
+     * Chooses the time ranges for comparing an incident with its baseline. An incident of more than
+     * four steps loses its first and last step, which it covers only in part. The baseline avoids
+     * earlier incidents, since the recovery from one would look like a change.
      */
     private Comparison comparisonOf(DetectedIncident finding) {
         long length = finding.end() - finding.start();

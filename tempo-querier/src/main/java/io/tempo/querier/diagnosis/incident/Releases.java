@@ -10,13 +10,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Finds the version that the bad requests of a period ran in, if it was new. */
+/**
+ * Finds the release behind an anomaly: the service version in which most of its bad requests ran,
+ * if that version was new.
+ */
 final class Releases {
 
-    /** A rollout takes a while to do harm. It is a quarter of an hour at the finest step. */
+    /**
+     * A version counts as new if it appeared at most this many steps before the anomaly, since a
+     * rollout takes a while to do harm. At the finest step, this is 15 minutes.
+     */
     private static final int LEAD_STEPS = 3 * TimeGrid.SLICE;
 
-    /** The share of the first bad requests that the version must have. */
+    /**
+     * A version is blamed only if it served at least this share of the anomaly's first bad
+     * requests.
+     */
     private static final double MOST = 0.8;
 
     private Releases() {}
@@ -58,7 +67,8 @@ final class Releases {
                         one ->
                                 one.environment().equals(affected.environment())
                                         && !one.equals(affected));
-        // The version may have run before and been taken back, so only its latest run counts.
+        // Find the start of the version's latest deployment, since it may have run earlier and been
+        // rolled back.
         int first = anomaly.to();
         for (int step = anomaly.to() - 1;
                 step >= anomaly.from() - LEAD_STEPS - TimeGrid.SLICE;

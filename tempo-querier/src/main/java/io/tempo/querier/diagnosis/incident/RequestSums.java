@@ -1,9 +1,10 @@
 package io.tempo.querier.diagnosis.incident;
 
 /**
- * The sums of some requests. All but {@code stored} include those that sampling has dropped.
+ * The sums over a set of requests. {@code stored} counts the stored requests; the other fields are
+ * scaled up for sampling.
  *
- * @param millis the time that they spent in their series
+ * @param millis the time that the requests spent in their series, such as in one dependency
  */
 record RequestSums(double requests, double stored, double calls, double millis) {
 
@@ -18,7 +19,8 @@ record RequestSums(double requests, double stored, double calls, double millis) 
     }
 
     RequestSums minus(RequestSums other) {
-        // Differences of weighted sums are not exact.
+        // Differences of weighted sums have rounding errors, so return an exact zero if no request
+        // is left.
         return stored == other.stored
                 ? NONE
                 : new RequestSums(

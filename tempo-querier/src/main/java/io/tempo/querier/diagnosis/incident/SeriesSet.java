@@ -21,12 +21,18 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** All series of routes in the time of a grid. Not thread-safe. */
+/**
+ * All time series of routes within a {@link TimeGrid}, with methods to look them up and add them
+ * up. Not thread-safe.
+ */
 final class SeriesSet {
 
     private final TimeGrid grid;
 
-    /** By pooled key, in an order that does not depend on how the traces are stored. */
+    /**
+     * The stored series by their {@linkplain SeriesKey#pooled pooled} key, sorted so that the order
+     * does not depend on how the traces are stored.
+     */
     private final Map<SeriesKey, List<Term>> terms;
 
     private final Map<SeriesKey, List<SeriesKey>> ofAllRoutes;
@@ -35,7 +41,7 @@ final class SeriesSet {
     private final LongConsumer memory;
     private long trafficBytes;
 
-    /** One stored series. */
+    /** One stored series, given by its number in a {@link RouteSeries}. */
     private record Term(RouteSeries series, int number) {
         SeriesKey key() {
             return series.keys().get(number);
@@ -43,9 +49,10 @@ final class SeriesSet {
     }
 
     /**
-     * The series of a list.
+     * Indexes the series of a list.
      *
-     * @param memory counts the bytes of the sums that are in use, and fails if they are too many
+     * @param memory is told the bytes of the sums that are in use, and throws if they exceed the
+     *     limit
      */
     SeriesSet(TimeGrid grid, SeriesList list, LongConsumer memory) {
         this.memory = memory;
@@ -69,12 +76,12 @@ final class SeriesSet {
         return grid;
     }
 
-    /** The pooled keys of all series. */
+    /** Returns the {@linkplain SeriesKey#pooled pooled} keys of all series. */
     Set<SeriesKey> keys() {
         return terms.keySet();
     }
 
-    /** The keys that differ only in their route, by what they share. */
+    /** Groups the keys that differ only in their route, under the key without a route. */
     Map<SeriesKey, List<SeriesKey>> ofAllRoutes() {
         return ofAllRoutes;
     }
@@ -87,12 +94,15 @@ final class SeriesSet {
         return byService.getOrDefault(service, List.of()).stream().filter(test).toList();
     }
 
-    /** The sum of the series with some pooled keys. */
+    /** Returns the sum of the series that have the given pooled keys. */
     TimeSeries sum(Collection<SeriesKey> keys) {
         return sum(keys, _ -> true);
     }
 
-    /** The same for some deployments. */
+    /**
+     * Returns the sum of the series that have the given pooled keys and whose deployment passes a
+     * test.
+     */
     TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
         List<Term> some = termsOf(keys).filter(term -> test.test(term.key().deployment())).toList();
         return new TimeSeries(
@@ -122,7 +132,9 @@ final class SeriesSet {
                 });
     }
 
-    /** The deployments that some series have, in a fixed order. */
+    /**
+     * Returns the deployments that occur in the given series, sorted by environment and version.
+     */
     List<Deployment> deploymentsOf(Collection<SeriesKey> keys) {
         return termsOf(keys)
                 .map(term -> term.key().deployment())
@@ -133,7 +145,10 @@ final class SeriesSet {
                 .toList();
     }
 
-    /** The requests to a route; to all routes of the service if it is "". */
+    /**
+     * Returns the requests to a route, or to all routes of the service if {@code route} is "". The
+     * result is cached.
+     */
     TimeSeries requestsTo(String service, String route) {
         return traffic.computeIfAbsent(
                 List.of(service, route),
@@ -147,7 +162,7 @@ final class SeriesSet {
                                                                 || key.route().equals(route)))));
     }
 
-    /** The requests to all services. */
+    /** Returns the requests to all services. The result is cached. */
     TimeSeries allRequests() {
         return traffic.computeIfAbsent(
                 List.of(),
@@ -161,12 +176,15 @@ final class SeriesSet {
         return sum;
     }
 
-    /** Counts the memory of the sums that a search holds at this moment. */
+    /**
+     * Accounts for the memory of the sums that a detector holds at the moment, on top of the cached
+     * ones.
+     */
     void hold(long bytes) {
         memory.accept(trafficBytes + bytes);
     }
 
-    /** Drops the series of single routes that {@link #requestsTo} has kept. */
+    /** Frees the series of single routes that {@link #requestsTo} has cached. */
     void forgetRoutes() {
         if (traffic.keySet().removeIf(key -> !key.isEmpty() && !key.getLast().isEmpty())) {
             trafficBytes = traffic.values().stream().mapToLong(TimeSeries::memoryBytes).sum();

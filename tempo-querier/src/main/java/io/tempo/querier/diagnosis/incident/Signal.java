@@ -5,30 +5,40 @@ import io.tempo.core.index.tracerows.SeriesKey;
 import java.util.Map;
 
 /**
- * Divides some requests into good and bad ones.
+ * A time series of requests that are classified as good or bad (failed or slow), in which {@link
+ * ChangePointSearch} looks for anomalies.
  *
  * <p>Implementations are not thread-safe.
  */
 interface Signal {
 
-    /** Whether a step can have a bad request, whatever is usual. */
+    /**
+     * Returns false if a step cannot have a bad request under any baseline, so that it can be
+     * skipped.
+     */
     boolean mayBeBad(int step);
 
-    /** The stored requests from one step to before another, whether they are judged or not. */
+    /**
+     * Returns the stored requests from step {@code from} to before step {@code to}, including those
+     * that are not classified.
+     */
     double stored(int from, int to);
 
-    /** What counts as bad in a period that begins at a step. */
+    /** Returns the thresholds for bad requests in an anomaly that begins at the given step. */
     Limits limitsAt(int step);
 
-    /** A fixed division into good and bad. Steps go from one to before another. */
+    /**
+     * Fixed thresholds that divide requests into good and bad ones. Ranges of steps include {@code
+     * from} and exclude {@code to}.
+     */
     interface Limits {
 
-        /** The requests that are judged. */
+        /** Returns all requests that these thresholds classify, whether good or bad. */
         RequestSums all(int from, int to);
 
         RequestSums bad(int from, int to);
 
-        /** For each pooled series that is judged, its first bad bucket. */
+        /** Returns the lowest bucket that counts as bad, for each series that is classified. */
         Map<SeriesKey, Integer> buckets();
     }
 }

@@ -15,32 +15,41 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * Finds the periods in which steady traffic suddenly stops, or nearly: that of all services, of one
- * service, or of one consumer. Where the producers of a consumer are known, its messages are
- * expected only while these go on.
+ * Finds silences: times in which steady traffic suddenly stops or nearly stops. It examines the
+ * traffic of all services together, of each service, and of each message consumer. If the producers
+ * of a consumer are known, the consumer is expected to receive messages only while they send some.
  */
 final class SilenceDetector {
 
-    /** A silent time has at most this share of the expected requests. */
+    /** During a silence, at most this share of the expected requests arrives. */
     static final double SILENT_SHARE = 0.15;
 
-    /** So many stored requests are missing from a silence, or more if requests come in bursts. */
+    /**
+     * A silence must lack at least this many stored requests, or more if requests come in bursts.
+     */
     static final double LEAST_MISSING = 16;
 
     /**
-     * They are missing within so many seconds, or else traffic has only faded, as it does at night.
+     * The requests must be missing within this many seconds of the start. Otherwise traffic has
+     * only faded, as it does at night.
      */
     private static final int SUDDEN_SECONDS = 900;
 
     static final int LEAST_STEPS = 3;
 
-    /** A service that nobody calls any more is an incident only after so many steps. */
+    /**
+     * If a service is silent because its callers stopped calling it, that is an incident only after
+     * this many steps.
+     */
     private static final int LONG_STEPS = 18;
 
-    /** A silence is this many times as long as the usual pauses. */
+    /** A silence must be this many times as long as the usual pauses in the traffic. */
     private static final int PAUSE_FACTOR = 3;
 
-    /** So many of the longest pauses of the last hour may have been incidents. */
+    /**
+     * This many of the longest pauses of the last hour are not taken as usual, since they may have
+     * been incidents.
+     */
     private static final int UNUSUAL_PAUSES = 2;
 
     private final SeriesSet series;
@@ -48,7 +57,10 @@ final class SilenceDetector {
     private final int steps;
     private final List<Anomaly> found = new ArrayList<>();
 
-    /** The requests that came, and what makes them come. */
+    /**
+     * A stream of requests to examine, with the exposure from which the expected number of requests
+     * follows.
+     */
     private record Traffic(
             Anomaly.Kind kind,
             SeriesKey subject,
@@ -56,7 +68,10 @@ final class SilenceDetector {
             TimeSeries requests,
             Exposure exposure) {}
 
-    /** What requests are proportional to: time, or the messages that were sent. */
+    /**
+     * Measures what the expected requests between two steps are proportional to: the elapsed time,
+     * or the messages that producers sent.
+     */
     @FunctionalInterface
     private interface Exposure {
         double between(int from, int to);
@@ -68,7 +83,10 @@ final class SilenceDetector {
         this.steps = steps;
     }
 
-    /** The silences in so many steps, whose spans have all arrived. */
+    /**
+     * Returns the silences in the first {@code steps} steps. All spans of these steps must have
+     * arrived.
+     */
     static List<Anomaly> in(SeriesSet series, CallGraph graph, int steps) {
         SilenceDetector search = new SilenceDetector(series, graph, steps);
 
@@ -81,7 +99,7 @@ final class SilenceDetector {
                             series.allRequests(),
                             (from, to) -> to - from));
         }
-        // While all services are silent, none of them is expected to send anything.
+        // While all services are silent, no single service is expected to send anything.
         List<Anomaly> blackouts = List.copyOf(search.found);
         Exposure time =
                 (from, to) ->
@@ -166,7 +184,8 @@ final class SilenceDetector {
         }
         RequestSums usual = requests.between(first, from);
         double storedRate = rate * usual.stored() / usual.requests();
-        // The end has the highest likelihood ratio for the silent share against the usual rate.
+        // Choose the end with the highest likelihood ratio of a silent rate against the baseline
+        // rate.
         int to = from;
         double best = 0;
         double lead = 0;
@@ -222,7 +241,10 @@ final class SilenceDetector {
                         step -> exposure.between(from, step)));
     }
 
-    /** Whether a service has its usual requests between two steps, however few these are. */
+    /**
+     * Returns whether any service, however small, kept a good part of its baseline traffic between
+     * {@code from} and {@code to}.
+     */
     private boolean anyGoesOn(int first, int from, int to) {
         return series.services().stream()
                 .map(service -> series.requestsTo(service, ""))
@@ -237,8 +259,8 @@ final class SilenceDetector {
     }
 
     /**
-     * Whether other services used to call a silent one, and no longer do. They would still try if
-     * it were down.
+     * Returns whether a service is silent only because its callers stopped calling it. If the
+     * service were down, they would still try.
      */
     private boolean isLeftAlone(Traffic traffic, int first, int from, int to) {
         CallGraph.Node silent = CallGraph.service(traffic.subject.service());
@@ -257,7 +279,10 @@ final class SilenceDetector {
                 && calls.between(from, to).calls() / (to - from) < usual / (from - first) / 2;
     }
 
-    /** The log-likelihood ratio against so few requests being chance, if they were independent. */
+    /**
+     * Returns the log-likelihood ratio against chance of seeing only {@code came} of the {@code
+     * expected} requests, assuming that requests are independent.
+     */
     private static double surprise(double expected, double came) {
         return came >= expected
                 ? 0
@@ -265,8 +290,9 @@ final class SilenceDetector {
     }
 
     /**
-     * How many times as much the requests of a minute vary as independent ones would; at least 1.
-     * It comes from the differences between minutes, of which an earlier incident changes only two.
+     * Returns how bursty the traffic is: the variance of its requests per minute, divided by the
+     * variance of independent requests, and at least 1. It is estimated from the differences
+     * between consecutive minutes, because an earlier incident distorts only two of these.
      */
     private static double dispersion(Traffic traffic, double storedRate, int first, int end) {
         int length = Math.clamp((end - first) / 10, 1, TimeGrid.SLICE / 5);
@@ -282,7 +308,7 @@ final class SilenceDetector {
                                                 excess.applyAsDouble(to)
                                                         - excess.applyAsDouble(to - length)))
                         .toArray();
-        // Four in five differences of two normal variables are less than 1.81 deviations.
+        // For two normal variables, 80% of the differences are below 1.81 standard deviations.
         double deviation = Quantiles.percentiles().index(80).compute(differences) / 1.81;
         return Math.max(
                 1,
@@ -293,7 +319,10 @@ final class SilenceDetector {
                         / (storedRate * traffic.exposure.between(first, end)));
     }
 
-    /** The start of the hour before a step, or of the time in it for which there are spans. */
+    /**
+     * Returns the first step of the baseline: an hour before {@code step}, or later if there were
+     * no spans until then.
+     */
     private int firstStepBefore(int step) {
         int first = Math.max(0, step - TimeGrid.USUAL);
         while (series.allRequests().stored(first, first + 1) == 0 && first < step - 1) {
@@ -303,8 +332,9 @@ final class SilenceDetector {
     }
 
     /**
-     * The requests for a unit of exposure that can be relied on: the least of those at the start of
-     * the usual time, in most of it, and at its end. A batch that began within it thus has none.
+     * Returns a cautious baseline rate, in requests per unit of exposure. It is the lowest of the
+     * rate at the baseline's start, its median rate, and the rate at its end. So a batch job that
+     * began during the baseline has the rate 0.
      */
     private static double rate(Traffic traffic, int first, int end) {
         int length = Math.clamp((end - first) / 8, 1, TimeGrid.SLICE);
@@ -324,7 +354,10 @@ final class SilenceDetector {
         return Math.min(Math.min(oldest, newest), Quantiles.median().compute(slices));
     }
 
-    /** The exposure of a pause that is long but usual, such as that between the runs of a job. */
+    /**
+     * Returns the length, in units of exposure, of a long but normal pause in the baseline, such as
+     * the pause between the runs of a job.
+     */
     private static double usualPause(Traffic traffic, double rate, int first, int end) {
         List<Double> pauses = new ArrayList<>();
         double pause = 0;

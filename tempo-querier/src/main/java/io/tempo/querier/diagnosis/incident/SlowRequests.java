@@ -39,13 +39,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 
-/** The traces of a selection in which some series of routes were slow. For one thread. */
+/**
+ * Finds the traces of a selection that were slow in given series of routes, and summarizes them for
+ * an incident. Not thread-safe.
+ */
 public final class SlowRequests {
 
-    /** Of a time with more traces, only a sample is read. */
+    /** If the time range has more traces than this, only a sample is read. */
     private static final double READ_TRACES = 100_000;
 
-    /** A sample is made larger until it can be expected to have so many slow requests. */
+    /** The sample is enlarged until it can be expected to contain this many slow requests. */
     private static final double LEAST_SLOW_REQUESTS = 300;
 
     private final DiagnosisSession session;
@@ -58,25 +61,28 @@ public final class SlowRequests {
     private double weightedTraces;
 
     /**
-     * The operation that took most of the time, and a span of it.
+     * The operation that accounts for most of the slow time, with a typical span of it.
      *
-     * @param service the full name
-     * @param example null if its block could not be read
-     * @param millis the duration of the example
+     * @param service the full name of the service
+     * @param example null if the span's block could not be read
+     * @param millis the duration of the example span
      */
     public record Slowest(
             String service, String operation, ChangeReport.Example example, double millis) {}
 
     private record Span(long trace, int id, long nanos, SourceFragments source) {}
 
-    /** The time of the slow spans of one operation, and some of these. */
+    /** The total slow time of one operation, and a small sample of its slow spans. */
     private static final class Spans {
 
         private static final int KEPT = 15;
 
         long micros;
 
-        /** Those of the lowest trace keys, which do not depend on how the traces are stored. */
+        /**
+         * The spans with the lowest hashes of their trace keys. This choice does not depend on how
+         * the traces are stored.
+         */
         final TreeMap<Long, Span> some = new TreeMap<>();
 
         void add(Span span, long more) {
@@ -100,10 +106,10 @@ public final class SlowRequests {
     }
 
     /**
-     * Reads the rows of a population.
+     * Finds the slow requests in the rows of a population.
      *
-     * @param slowBuckets as in {@link ListSlowRequests}
-     * @param expected about how many stored requests are slow
+     * @param slowBuckets see {@link ListSlowRequests}
+     * @param expected roughly how many stored requests are slow
      */
     public static SlowRequests of(
             Population population, Map<SeriesKey, Integer> slowBuckets, double expected)
@@ -118,7 +124,7 @@ public final class SlowRequests {
                         : population.choice();
         double wanted =
                 Math.max(READ_TRACES / slow.session.tracesIn(time), LEAST_SLOW_REQUESTS / expected);
-        // A power of two stays the same while the blocks of this time are merged.
+        // Round the share up to a power of two, so that it stays the same while blocks are merged.
         double share = wanted >= 1 ? 1 : Math.scalb(2.0, Math.getExponent(wanted));
         slow.extent = all.extent().withShare(Math.min(share, all.extent().share()));
         SelectedTraces choice =
@@ -161,22 +167,27 @@ public final class SlowRequests {
         session.hold(traces.memoryBytes());
     }
 
-    /** Whether all traces were read, and none stands for others. */
+    /** Returns whether all traces were read, and none of them has a sampling weight. */
     public boolean isExact() {
         return isExact;
     }
 
-    /** The number of traces, with those that sampling has dropped. */
+    /** Returns the number of slow traces, scaled up for sampling. */
     public double traces() {
         return weightedTraces;
     }
 
-    /** The seconds at which the slow requests count, in unix time. */
+    /**
+     * Returns statistics, such as the first and the last, of the Unix seconds at which the slow
+     * requests are counted.
+     */
     public LongSummaryStatistics seconds() {
         return seconds;
     }
 
-    /** The root operations of the traces, by the full names of their services, in any order. */
+    /**
+     * Returns the root operations of the slow traces, in any order. Services have their full names.
+     */
     public List<ErrorReport.Root> roots() {
         return roots.entrySet().stream()
                 .map(
@@ -188,7 +199,10 @@ public final class SlowRequests {
                 .toList();
     }
 
-    /** Reads the ids of the example; empty if no request was slow. */
+    /**
+     * Returns the operation with the most slow time, and reads the ids of its example span from
+     * storage; empty if no request was slow.
+     */
     public Optional<Slowest> slowest() throws InterruptedException {
         var most =
                 operations.entrySet().stream()

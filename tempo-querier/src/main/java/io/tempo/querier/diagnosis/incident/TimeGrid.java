@@ -3,28 +3,35 @@ package io.tempo.querier.diagnosis.incident;
 import io.tempo.core.index.tracerows.RouteSeries;
 
 /**
- * The steps of the time that is read, numbered from 0.
+ * Divides the time that is read into steps of equal length, numbered from 0.
  *
- * @param firstSecond a multiple of the length of a slice, in unix time
+ * @param firstSecond the start of step 0 in Unix seconds; a multiple of the length of a {@link
+ *     #SLICE}
  */
 record TimeGrid(long firstSecond, int stepSeconds, int steps) {
 
-    /** The steps of a slice. At the finest step, this is five minutes. */
+    /**
+     * The number of steps in a slice, the unit in which a baseline is checked for outliers. At the
+     * finest step, a slice is five minutes.
+     */
     static final int SLICE = 30;
 
-    /** The usual level of a series comes from so many steps before: an hour at the finest step. */
+    /** The number of steps in a baseline. At the finest step, this is one hour. */
     static final int USUAL = 12 * SLICE;
 
-    /** A range of up to six hours has the finest step. */
+    /**
+     * The most steps in a queried range. A range of up to six hours gets the finest step, and a
+     * longer one gets longer steps.
+     */
     private static final int MAX_RANGE_STEPS = 6 * USUAL + SLICE;
 
-    /** The step for a range of so many seconds. */
+    /** Returns the length of a step, in seconds, for a range of the given length. */
     static int stepFor(long seconds) {
         return RouteSeries.STEP_SECONDS
                 * (int) Math.ceilDiv(seconds, (long) RouteSeries.STEP_SECONDS * MAX_RANGE_STEPS);
     }
 
-    /** The grid that covers the time from one second to another. */
+    /** Returns a grid that covers the Unix seconds from {@code start} to {@code end}. */
     static TimeGrid covering(long start, long end, int stepSeconds) {
         long slice = (long) SLICE * stepSeconds;
         long first = Math.max(0, start) / slice * slice;
@@ -32,12 +39,12 @@ record TimeGrid(long firstSecond, int stepSeconds, int steps) {
                 first, stepSeconds, (int) ((Math.max(first, end) - first) / stepSeconds + 1));
     }
 
-    /** The first second of a step. */
+    /** Returns the Unix second at which a step begins. */
     long second(int step) {
         return firstSecond + (long) step * stepSeconds;
     }
 
-    /** The step that has a second; it may lie outside the grid. */
+    /** Returns the step that contains a Unix second. The step may lie outside the grid. */
     int stepOf(long second) {
         return (int) Math.floorDiv(second - firstSecond, stepSeconds);
     }

@@ -1,8 +1,8 @@
 package io.tempo.querier.diagnosis.incident;
 
 /**
- * The cells of some series, added up so that the sums of any steps and buckets take constant time.
- * Immutable.
+ * The sum of several route series, kept as prefix sums over steps and buckets. So the requests of
+ * any range of steps, at or above any bucket, are found in constant time. Immutable.
  */
 final class TimeSeries {
 
@@ -11,27 +11,36 @@ final class TimeSeries {
     private static final int CALLS = 2;
     private static final int MILLIS = 3;
 
-    /** The numbers that make up {@link RequestSums}. */
+    /** The number of fields in {@link RequestSums}. */
     static final int FIELDS = 4;
 
-    /** For each step, how many steps before it have cells. */
+    /**
+     * For each step, the number of earlier steps that have data. This is the step's row in {@code
+     * sums}, so empty steps take no row.
+     */
     private final char[] rows;
 
-    /** A bit for each bucket that has cells. */
+    /** Has one bit set for each bucket that has data. */
     private final long buckets;
 
     private final int width;
 
-    /** By row and bucket, the sums of all earlier rows in that bucket and the higher ones. */
+    /**
+     * The prefix sums. For each row and bucket, they add up all earlier steps in that bucket and
+     * all higher buckets.
+     */
     private final double[] sums;
 
-    /** Gives cells to a consumer, as often as it is asked to. */
+    /**
+     * A source of cells, each with the requests of one step and bucket. It can be iterated more
+     * than once.
+     */
     @FunctionalInterface
     interface Cells {
         void forEach(Consumer consumer);
     }
 
-    /** Takes a cell whose stored requests each stand for {@code weight} requests. */
+    /** Receives one cell. Each of its stored requests represents {@code weight} requests. */
     @FunctionalInterface
     interface Consumer {
         void accept(int step, int bucket, double weight, long requests, long calls, long micros);
@@ -74,12 +83,18 @@ final class TimeSeries {
                 + FIELDS * Long.bitCount(buckets & ((1L << bucket) - 1));
     }
 
-    /** The sums from one step to before another, which may lie outside the grid. */
+    /**
+     * Returns the sums from step {@code from} to before step {@code to}. The steps may lie outside
+     * the grid.
+     */
     RequestSums between(int from, int to) {
         return between(from, to, 0);
     }
 
-    /** The same for a bucket and the higher ones. */
+    /**
+     * Returns the sums from step {@code from} to before step {@code to}, for the requests in {@code
+     * bucket} or higher.
+     */
     RequestSums between(int from, int to, int bucket) {
         int start = position(from, bucket);
         int end = position(to, bucket);
@@ -92,17 +107,23 @@ final class TimeSeries {
                         sums[end + MILLIS] - sums[start + MILLIS]);
     }
 
-    /** The stored requests from one step to before another. */
+    /** Returns the number of stored requests from step {@code from} to before step {@code to}. */
     double stored(int from, int to) {
         return stored(from, to, 0);
     }
 
-    /** The same for a bucket and the higher ones. */
+    /**
+     * Returns the number of stored requests in {@code bucket} or higher, from step {@code from} to
+     * before step {@code to}.
+     */
     double stored(int from, int to, int bucket) {
         return sums[position(to, bucket) + STORED] - sums[position(from, bucket) + STORED];
     }
 
-    /** Adds the fields of the requests before a step, in a bucket and the higher ones. */
+    /**
+     * Adds to {@code fields} the sums of all requests before {@code step} that are in {@code
+     * bucket} or higher.
+     */
     void addBefore(int step, int bucket, double[] fields) {
         int at = position(step, bucket);
         for (int field = 0; field < FIELDS; field++) {
@@ -114,7 +135,10 @@ final class TimeSeries {
         return new RequestSums(fields[REQUESTS], fields[STORED], fields[CALLS], fields[MILLIS]);
     }
 
-    /** Raises the number of each step to the highest bucket that has a request in that step. */
+    /**
+     * Raises {@code highest[step]} to the highest bucket that has a request in that step, for every
+     * step.
+     */
     void raiseToHighestBuckets(byte[] highest) {
         for (int step = 0; step < highest.length; step++) {
             while (rows[step + 1] > rows[step] && stored(step, step + 1, highest[step] + 1) > 0) {
@@ -123,7 +147,10 @@ final class TimeSeries {
         }
     }
 
-    /** The sums of the bucket that has the median; the steps must have requests. */
+    /**
+     * Returns the sums of the bucket that contains the median request of the given steps. The steps
+     * must have requests.
+     */
     RequestSums median(int from, int to) {
         int start = position(from, 0) + REQUESTS;
         int end = position(to, 0) + REQUESTS;
@@ -136,7 +163,7 @@ final class TimeSeries {
         return between(from, to, bucket).minus(between(from, to, bucket + 1));
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     long memoryBytes() {
         return (long) Character.BYTES * rows.length + (long) Double.BYTES * sums.length;
     }

@@ -1,13 +1,13 @@
 /**
- * Incidents: the periods in which requests failed or were slow, or a service was silent. They are
- * found in {@linkplain io.tempo.core.index.tracerows.RouteSeries series} on a grid of absolute
- * time, so they do not depend on the range that is asked for.
+ * Finds incidents: times in which requests failed or were slow, or a service was silent. They are
+ * found in the {@linkplain io.tempo.core.index.tracerows.RouteSeries time series of routes} on a
+ * grid of absolute time, so they do not depend on the queried range.
  *
  * <ol>
- *   <li>{@code PeriodSearch} and {@code SilenceSearch} find the periods in which a series differs
- *       from the hour before.
- *   <li>{@code Fault} joins the periods that begin and end together in related services.
- *   <li>{@code Explanation} reads the rows of a fault's time, and describes it.
+ *   <li>{@code AnomalyDetector} and {@code SilenceDetector} find the anomalies, in which a series
+ *       differs from the hour before.
+ *   <li>{@code Fault} groups the anomalies that begin and end together in related services.
+ *   <li>{@code IncidentDescriber} reads the index rows of a fault's time, and describes the fault.
  * </ol>
  */
 package io.tempo.querier.diagnosis.incident;

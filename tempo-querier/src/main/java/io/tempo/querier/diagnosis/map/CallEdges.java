@@ -22,16 +22,21 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Puts calls on edges. A call that no span answers goes to the service that otherwise answers such
- * calls: that service is down, or its span has not arrived. A call with an error is never left out.
+ * Turns groups of calls into the edges of the service map. A call without a callee span is assigned
+ * to the service that usually answers such calls: that service is down, or its span has not
+ * arrived. A call with an error is never left out.
  */
 final class CallEdges {
     /**
-     * SDKs export every five seconds. Until then, a call to a service looks like an external one.
+     * How long a callee's span may take to arrive; SDKs export every five seconds. Until it
+     * arrives, a call to a service looks like a call to an external server.
      */
     private static final long ARRIVING_SECONDS = 15;
 
-    /** How long before the range a service that is down may have answered last. */
+    /**
+     * How far before the range to look for answered calls, to identify a service that is down for
+     * the whole range.
+     */
     private static final long LOOKBACK_SECONDS = 3600;
 
     private final MapSource source;
@@ -82,8 +87,8 @@ final class CallEdges {
     }
 
     /**
-     * The edges without calls since their caller began to fail. Some clients make no span if they
-     * cannot connect, so that no call shows the failure.
+     * Returns the edges that have had no calls since their caller began to fail. Some clients
+     * create no span if they cannot connect, so no failed call shows the problem.
      */
     private Set<Ends> stopped(Map<Ends, List<CallGroup>> edges, long nowSeconds)
             throws InterruptedException {
@@ -105,7 +110,10 @@ final class CallEdges {
         return stopped;
     }
 
-    /** Learns from the time before, and from the traces that the query does not select. */
+    /**
+     * Learns which services answer which calls from the hour before the range, and from the traces
+     * that the filter does not select.
+     */
     private void lookBack() throws InterruptedException {
         long start = Math.max(0, traces.startSeconds() - LOOKBACK_SECONDS);
         long end = traces.equals(traces.everything()) ? traces.startSeconds() : traces.endSeconds();
@@ -114,7 +122,10 @@ final class CallEdges {
         }
     }
 
-    /** Removes external servers that only the last seconds show, and counts their calls. */
+    /**
+     * Removes the edges to external servers that appear only in the last seconds, since their
+     * callee's spans may still arrive. Returns the number of calls removed.
+     */
     private long removeArriving(Map<Ends, List<CallGroup>> edges, long nowSeconds)
             throws InterruptedException {
         long start = Math.max(traces.startSeconds(), nowSeconds - ARRIVING_SECONDS);

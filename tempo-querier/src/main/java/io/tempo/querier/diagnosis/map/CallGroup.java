@@ -29,10 +29,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Calls of one service with the same target and outcome.
+ * The calls from one service that have the same target and outcome.
  *
- * @param callee the service whose spans answer them; "" if none do
- * @param durations theirs; none if the calls were only counted
+ * @param callee the service whose spans answer the calls; "" if they are unanswered
+ * @param durations the durations of the calls; empty if the calls were only counted
  */
 record CallGroup(
         String caller,
@@ -41,13 +41,19 @@ record CallGroup(
         SpanOutcome outcome,
         Count calls,
         List<Weighted> durations) {
-    /** Less is what remains of calls that were all taken back. */
+    /**
+     * Smaller counts are treated as zero. They are rounding errors that remain when negative
+     * weights cancel all calls.
+     */
     private static final double LEAST_CALLS = 1e-3;
 
-    /** Durations of which each stands for so many calls; see {@link CallCounts.Group#weight}. */
+    /**
+     * A histogram of durations, each of which represents {@code weight} calls; see {@link
+     * CallCounts.Group#weight}.
+     */
     record Weighted(Histogram durations, double weight) {}
 
-    /** The groups of some counted calls. */
+    /** Returns the groups of calls in the given counts, without the requests. */
     static List<CallGroup> of(CallCounts counts) {
         Table<String, SpanType.Call, List<Weighted>> byCall = HashBasedTable.create();
         counts.groups()
@@ -75,7 +81,10 @@ record CallGroup(
         return groups;
     }
 
-    /** The calls in all traces of a time as rollups have counted them, each part by itself. */
+    /**
+     * Returns the calls in all traces of a time range, from the precomputed rollups. These count
+     * each fragment of a split trace separately, so the counts are marked as estimates.
+     */
     static List<CallGroup> ofRollups(MapSource source, Selection time) throws InterruptedException {
         String count =
                 " | count_over_time() by ("
@@ -105,7 +114,8 @@ record CallGroup(
             return List.of(new CallGroup(above, service, target, call.outcome(), calls, durations));
         }
         CallGroup own = new CallGroup(service, "", target, call.outcome(), calls, durations);
-        // The only span of a proxy both answers a call and makes one.
+        // A proxy with a single span both answers a call and makes one, so that span gives two
+        // groups.
         if (above.isEmpty() || above.equals(service)) {
             return List.of(own);
         }
@@ -113,7 +123,7 @@ record CallGroup(
         return List.of(own, new CallGroup(above, service, proxy, call.outcome(), calls, durations));
     }
 
-    /** The 95th percentile in nanoseconds; 0 without durations. */
+    /** Returns the 95th percentile of the groups' durations in nanoseconds; 0 if they have none. */
     static long p95(List<CallGroup> groups) {
         NavigableMap<Integer, Double> buckets = new TreeMap<>();
         for (CallGroup group : groups) {
@@ -133,7 +143,10 @@ record CallGroup(
         return 0;
     }
 
-    /** The caller, and the address and the RPC service that it names, with the outcome. */
+    /**
+     * Returns a key of what the caller's span alone tells: the caller, the address and RPC service
+     * that it calls, and the outcome.
+     */
     List<Object> callerEnd() {
         return List.of(caller, target.name(), target.rpcService(), outcome);
     }
@@ -146,7 +159,7 @@ record CallGroup(
         return target.kind() == CallTarget.Kind.SERVICE;
     }
 
-    /** The TraceQL condition for these calls, with any outcome. */
+    /** Returns the TraceQL condition that selects these calls, whatever their outcome. */
     String condition() {
         return isAnswered()
                 ? MapFields.equal(CALLER, caller) + " && " + MapFields.equal(SERVICE, callee)

@@ -25,11 +25,12 @@ final class Callees {
     private final Map<String, Set<CallTarget>> databases = new HashMap<>();
     private final Map<Key, Set<String>> services = new HashMap<>();
 
-    /** A part that is "" stands for any. */
+    /** Describes a kind of call. A field that is "" matches any value. */
     private record Key(String caller, String address, String rpcService) {}
 
     /**
-     * The only database of the caller for a statement that names none; else the call's own target.
+     * Returns the target of a group's calls. A statement that names no database gets the caller's
+     * database, if the caller uses only one.
      */
     CallTarget targetOf(CallGroup group) {
         Set<CallTarget> known = databases.getOrDefault(group.caller(), Set.of());
@@ -54,7 +55,8 @@ final class Callees {
     }
 
     /**
-     * The services that answer such calls: several behind a gateway, none for an external server.
+     * Returns the services that are known to answer such calls: several behind a gateway, and none
+     * for an external server.
      */
     Set<String> of(CallGroup group) {
         return keys(group).stream()
@@ -64,14 +66,18 @@ final class Callees {
                 .orElse(Set.of());
     }
 
-    /** The most specific first. */
+    /**
+     * Returns the keys under which a group's callee is learned and looked up, the most specific
+     * first.
+     */
     private static List<Key> keys(CallGroup group) {
         String address = group.target().name();
         String rpcService = group.target().rpcService();
         List<Key> keys = new ArrayList<>();
         if (!address.isEmpty()) {
             keys.add(new Key(group.caller(), address, rpcService));
-            // Each caller has a localhost of its own.
+            // "localhost" means a different machine for each caller, so such an address is not
+            // shared between callers.
             boolean isLocal = LOOPBACK.matcher(address).lookingAt();
             keys.add(new Key(isLocal ? group.caller() : "", address, ""));
         }

@@ -26,8 +26,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Edges from span links, pointing to the service that has the link, as a message goes. A link names
- * only ids, and no index has links, so only the newest of each service are followed.
+ * Finds the edges of the service map that only span links show. An edge points from the linked
+ * span's service to the service that has the link, which is the direction of a message. A link
+ * holds only ids, and links are not indexed, so only the newest links of each service are followed.
  */
 final class LinkEdges {
     private static final String HAS_LINK = "link:spanID != nil";
@@ -37,7 +38,10 @@ final class LinkEdges {
     private static final int LINKS_PER_SEARCH = 100;
     private static final int MAX_LINKS = 300;
 
-    /** Whole traces of a service; and if one of these has several links. */
+    /**
+     * How many traces of a service are read in full to find all their links. {@link #BATCHES_READ}
+     * applies instead if one of them has several links.
+     */
     private static final int TRACES_READ = 3;
 
     private static final int BATCHES_READ = 10;
@@ -59,7 +63,7 @@ final class LinkEdges {
                 traces.during(Math.max(traces.startSeconds(), end - RECENT_SECONDS), end);
         String busiest = " | count_over_time() by (%s) | topk(%d)".formatted(SERVICE, MAX_SERVICES);
         List<Edge> edges = new ArrayList<>();
-        // Rollups count links only without a query.
+        // Drop the filter, since the precomputed rollups can count links only for all traces.
         for (Series series :
                 source.measure(SpanQueries.where(recent.everything(), HAS_LINK, busiest))) {
             String service = KeyValues.text(series.labels(), SERVICE);
@@ -79,7 +83,8 @@ final class LinkEdges {
             MapSource source, Selection recent, String service, String condition)
             throws InterruptedException {
         Set<String> services = new TreeSet<>();
-        // In the order of their hashes, the links that are cut off are not those of one sender.
+        // Sort by hash before applying the limit, so that it does not cut off all links of one
+        // sender.
         List<Link> links =
                 linksOf(source, recent, service, condition).stream()
                         .sorted(Comparator.comparingInt(link -> link.hashCode() * 0x9E3779B9))
@@ -101,7 +106,10 @@ final class LinkEdges {
         return services;
     }
 
-    /** A search shows only the first link of a span, so the newest traces are also read whole. */
+    /**
+     * Returns recent links of a service. A search shows only the first link of a span, so the
+     * newest traces are also read in full.
+     */
     private static Set<Link> linksOf(
             MapSource source, Selection recent, String service, String condition)
             throws InterruptedException {

@@ -22,9 +22,14 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Makes the map of some traces. For one thread and one map. */
+/**
+ * Builds the service map of a selection of traces. Not thread-safe; use one builder for each map.
+ */
 public final class MapBuilder {
-    /** A crawler calls more hosts than anyone can look at. Failing edges are never cut. */
+    /**
+     * Limits the edges of a map, since a crawler calls more hosts than anyone can look at. Edges
+     * with failures are never dropped.
+     */
     private static final int MAX_EDGES = 10_000;
 
     private final MapSource source;
@@ -35,13 +40,16 @@ public final class MapBuilder {
     /** The ids of the nodes whose figures are estimates. */
     private final Set<String> estimated = new HashSet<>();
 
-    /** An empty map. */
+    /** Creates a builder with an empty map. */
     public MapBuilder(DiagnosisSession session, Selection traces) {
         this.source = new MapSource(session, traces);
         this.traces = traces;
     }
 
-    /** Adds the services with their requests, and all their calls. */
+    /**
+     * Adds the services with their request counts, and an edge for the calls between each pair of
+     * nodes.
+     */
     public void addCalls(Instant now) throws InterruptedException {
         Population population = source.population();
         CallCounts counts = population.calls();
@@ -80,13 +88,17 @@ public final class MapBuilder {
         edges.addAll(new CallEdges(source, traces).find(calls, now.getEpochSecond()));
     }
 
-    /** Adds the calls that the sample of a long range lacks, as the rollups have counted them. */
+    /**
+     * Adds the rare calls that the sample of a long range missed, with their counts from the
+     * rollups.
+     */
     private void addRare(List<CallGroup> sampled) throws InterruptedException {
         Function<CallGroup, List<Object>> ends =
                 one -> List.of(one.caller(), one.callee(), one.outcome());
         Set<List<Object>> known = new HashSet<>();
         sampled.forEach(group -> Collections.addAll(known, group.callerEnd(), ends.apply(group)));
-        // A block may have a call without its answer, so that only the caller's end is known.
+        // A block may hold a call without the span that answers it, so compare unanswered calls
+        // only by the caller's end.
         CallGroup.ofRollups(source, traces).stream()
                 .filter(
                         group ->
@@ -95,7 +107,7 @@ public final class MapBuilder {
                 .forEach(sampled::add);
     }
 
-    /** Adds the span links between services that have no edge yet. */
+    /** Adds an edge for each pair of services that only span links connect. */
     public void addLinks() throws InterruptedException {
         for (Edge link : LinkEdges.find(source, traces)) {
             Stream<Edge> fromSender =
@@ -106,7 +118,7 @@ public final class MapBuilder {
         }
     }
 
-    /** The map of what was added. */
+    /** Returns the map with the nodes and edges that were added. */
     public ServiceMap build() throws InterruptedException {
         edges.sort(
                 Comparator.comparing(Edge::stopped)

@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis.map;
 
 import io.tempo.core.traceql.Static;
 
-/** The fields by which the map groups spans, in answers and in conditions. */
+/** The TraceQL fields by which the service map groups spans and selects them. */
 final class MapFields {
     static final String SERVICE = "span:service";
     static final String CALLER = "span:parentService";
@@ -11,7 +11,7 @@ final class MapFields {
 
     private MapFields() {}
 
-    /** The TraceQL condition that a field has a text. */
+    /** Returns the TraceQL condition that a field equals a string. */
     static String equal(String field, String text) {
         return field + " = " + new Static.StringValue(text).text();
     }

@@ -15,10 +15,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The queries of one map. Calls block, and fail as those of the frontend do. For one thread. */
+/**
+ * Runs the queries for one service map, and collects their warnings. Methods block, and fail in the
+ * same ways as the query-frontend's. Not thread-safe.
+ */
 final class MapSource {
 
-    /** Enough to tell when an {@link Outage} began. */
+    /**
+     * The range is counted in this many steps, which is enough to tell when an {@link Outage}
+     * began.
+     */
     private static final int STEPS = 60;
 
     private final DiagnosisSession session;
@@ -31,7 +37,7 @@ final class MapSource {
         this.traces = traces;
     }
 
-    /** The traces of the map. */
+    /** Returns the traces that the map covers. */
     Population population() throws InterruptedException {
         if (population == null) {
             population = Population.of(session, traces, Math.ceilDiv(traces.seconds(), STEPS));
@@ -39,17 +45,22 @@ final class MapSource {
         return population;
     }
 
-    /** The calls of the map's traces from a second on. */
+    /** Returns the calls in the map's traces from the given Unix second on. */
     List<CallGroup> callsSince(long second) throws InterruptedException {
         return CallGroup.of(population().during(second, traces.endSeconds()).calls());
     }
 
-    /** Calls that are usual in all traces of a time. */
+    /**
+     * Returns the calls in a small sample of all traces of a time range, which shows who usually
+     * calls whom.
+     */
     List<CallGroup> usualCalls(Selection time) throws InterruptedException {
         return CallGroup.of(Population.sketchOf(session, time).calls());
     }
 
-    /** Runs a metrics query on stored spans, with one value for its whole range, and no join. */
+    /**
+     * Runs a metrics query that gives one value for its whole range, without joining split traces.
+     */
     List<Series> measure(Selection query) throws InterruptedException {
         MetricsAnswer answer =
                 session.metrics(query.query() + " with (join=false)", query.instant());
@@ -57,16 +68,17 @@ final class MapSource {
         return answer.series();
     }
 
-    /** The newest traces of a search, each with one of its matching spans. */
+    /** Returns the newest traces that match a search, each with one of its matching spans. */
     List<TraceMatch> search(Selection query, int limit) throws InterruptedException {
         return session.search(query, limit);
     }
 
     /**
-     * Some traces of the map in which a service has spans that meet a condition, each with one of
-     * these. In a large range they come from its rows, since a search would join all split traces.
+     * Returns some of the map's traces in which a service has spans that meet a condition, each
+     * with one such span. In a large range with a filter, the traces are sampled from the index
+     * rows, since a search would join all split traces.
      *
-     * @param stages follow the filter, each after a {@code |}
+     * @param stages pipeline stages to append to the filter, each beginning with {@code |}
      */
     List<TraceMatch> examples(
             Selection time, String service, String condition, String stages, int limit)
@@ -83,7 +95,10 @@ final class MapSource {
                 .toList();
     }
 
-    /** A trace in the time range of a selection; of a large one, its oldest spans. */
+    /**
+     * Reads a trace by its id within the time range of a selection. If the trace is too large, only
+     * its oldest spans are returned.
+     */
     TracesData trace(TraceId id, Selection range) throws InterruptedException {
         return session.trace(id, range);
     }
@@ -92,7 +107,7 @@ final class MapSource {
         warnings.add(text);
     }
 
-    /** What was incomplete in the answers so far. */
+    /** Returns the warnings about incomplete results from the queries so far. */
     List<String> warnings() throws InterruptedException {
         return Stream.concat(
                         warnings.stream(),

@@ -13,25 +13,26 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The last part of a time range, in which many requests of a service fail.
+ * A time at the end of the queried range in which many requests to a service fail.
  *
- * @param service the full name
- * @param startSeconds the start of its first whole step
- * @param failed the requests that have failed since then
- * @param growth the requests since then, for each one before
+ * @param service the full name of the service
+ * @param startSeconds the start of the outage's first whole step
+ * @param failed the number of requests that have failed since then
+ * @param growth the requests since then, divided by the requests before the outage
  */
 record Outage(String service, long startSeconds, double failed, double growth) {
 
     private static final double FAILING_SHARE = 0.1;
 
-    /** Fewer failures, or fewer missing calls, may be chance. */
+    /** The least number of failed requests, or of missing calls, that is not put down to chance. */
     private static final int EVIDENCE = 10;
 
-    /** Each costs a query. */
+    /** Limits the outages that are examined, since each one costs a query. */
     private static final int MAX_OUTAGES = 3;
 
     /**
-     * The worst of those that began in the time range, as far as its steps begin before a second.
+     * Returns the worst outages that began in the population's range and still last at {@code
+     * settledSecond}. Later steps are ignored.
      */
     static List<Outage> ongoingIn(Population population, long settledSecond)
             throws InterruptedException {
@@ -64,7 +65,7 @@ record Outage(String service, long startSeconds, double failed, double growth) {
                 step--) {
             first = failures[step] > 0 ? step : first;
         }
-        // Calls may have been made early in the first step.
+        // Skip the first step, since calls may still have been made before the outage began in it.
         int from = Math.min(first + 1, requests.length);
         double failed = Arrays.stream(failures).skip(from).sum();
         double before = Arrays.stream(requests).limit(first).sum();
@@ -76,7 +77,8 @@ record Outage(String service, long startSeconds, double failed, double growth) {
     }
 
     /**
-     * Whether it is no chance that it has none of some calls, of which there were so many before.
+     * Returns whether it is significant that an edge has no calls during the outage, given its
+     * {@code callsBefore} calls before the outage.
      */
     boolean misses(long callsBefore) {
         return callsBefore * growth >= EVIDENCE;

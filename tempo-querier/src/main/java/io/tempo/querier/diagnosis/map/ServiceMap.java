@@ -5,7 +5,7 @@ import io.tempo.core.calls.CallTarget;
 import java.util.List;
 
 /**
- * The answer of {@code /api/map}.
+ * The service map, as {@code /api/map} returns it.
  *
  * @param edges those that stopped or have the most failed calls first, then the busiest
  */
@@ -14,11 +14,13 @@ public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnin
     /**
      * A service, a database or an external server.
      *
-     * @param id its kind and its name, with a colon between them
-     * @param requests the calls to it, or its server, consumer and root spans if these are more
-     * @param failed those of them that failed
+     * @param id the kind and the name, separated by a colon
+     * @param requests the calls to the node, or its server, consumer and root spans if these are
+     *     more
+     * @param failed how many of these requests failed
      * @param estimated whether these figures are estimates
-     * @param condition of a service, TraceQL without braces for its spans; else ""
+     * @param condition for a service, a TraceQL condition (without braces) that selects its spans;
+     *     otherwise ""
      */
     public record Node(
             String id,
@@ -59,13 +61,13 @@ public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnin
     }
 
     /**
-     * The calls from one node to another, by their ids.
+     * The calls from one node to another. {@code from} and {@code to} are node ids.
      *
-     * @param unanswered failed calls to a service that has no span for them
-     * @param stopped whether its calls ceased when the caller began to fail
-     * @param linked whether only span links show it; then it has no figures
-     * @param estimated whether its figures are estimates
-     * @param condition TraceQL, without braces, that selects one span for each call
+     * @param unanswered the failed calls to a service that has no span for them
+     * @param stopped whether the calls ceased when the caller began to fail
+     * @param linked whether only span links show the edge, which then has no figures
+     * @param estimated whether the figures are estimates
+     * @param condition a TraceQL condition (without braces) that selects one span for each call
      */
     public record Edge(
             String from,

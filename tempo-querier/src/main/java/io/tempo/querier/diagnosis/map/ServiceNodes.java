@@ -10,13 +10,15 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Gives the services of a finished map their short names; it is built with the full ones. */
+/**
+ * Replaces the full service names, with which a map is built, by the short names that users see.
+ */
 final class ServiceNodes {
     private static final String PREFIX = Node.serviceId("");
 
     private final UnaryOperator<String> shortener;
 
-    /** The names that occur in some namespace. */
+    /** The names, without their namespace, of the services that have a namespace. */
     private final Set<String> shared;
 
     ServiceNodes(Collection<String> ids) {

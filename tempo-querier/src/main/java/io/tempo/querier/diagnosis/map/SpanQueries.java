@@ -8,13 +8,14 @@ final class SpanQueries {
     private SpanQueries() {}
 
     /**
-     * The query for the spans that meet a condition.
+     * Returns the query for the spans that meet a condition, within the selected traces.
      *
-     * @param stages follow the filter, each after a {@code |}
+     * @param stages pipeline stages to append to the filter, each beginning with {@code |}
      */
     static Selection where(Selection traces, String condition, String stages) {
         String filter = "{ " + condition + " }";
-        // After a pipeline of several stages, TraceQL reaches only the spans that it has kept.
+        // Prefer the spans of the whole trace. After a pipeline of several stages, however, a
+        // further stage sees only the spans that the pipeline has kept.
         return traces.canBeCounted()
                 ? traces.spans(filter, stages)
                 : traces.keptSpans(filter, stages);

@@ -3,14 +3,15 @@ package io.tempo.querier.diagnosis.requests;
 import java.util.List;
 
 /**
- * The requests of a selection. A request is the root of a trace; if that was never sent, its top
- * span. Background work is left out.
+ * The requests of a selection, counted by start time and duration. A request is the root span of a
+ * trace, or its topmost span if the root was never sent. Background work is left out.
  *
  * @param failedRequests as in {@link io.tempo.querier.diagnosis.errors.ErrorReport}
- * @param requestsWithErrors also those that were refused, or handled their errors
- * @param lacksRoots whether some requests are top spans, so that a query for roots misses them
- * @param estimated those of these three figures, by their names, and {@code cells}, that come in
- *     part from a sample
+ * @param requestsWithErrors the failed requests plus those with other errors, such as refused or
+ *     handled ones
+ * @param lacksRoots whether some requests have no root span, so that a query for roots misses them
+ * @param estimated the names of the fields that are estimates: any of the three counts, and {@code
+ *     cells}
  */
 public record RequestReport(
         long requests,
@@ -24,9 +25,9 @@ public record RequestReport(
         List<String> warnings) {
 
     /**
-     * The requests that began in one step and took about as long.
+     * The requests that began in one time step and have a similar duration.
      *
-     * @param bin they took more than 2^((bin - 1) / 2) nanoseconds, and at most 2^(bin / 2)
+     * @param bin the requests took more than 2^((bin - 1) / 2) nanoseconds, and at most 2^(bin / 2)
      */
     public record Cell(int step, int bin, long requests, long failed) {}
 }

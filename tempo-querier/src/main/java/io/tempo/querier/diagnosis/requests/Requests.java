@@ -30,7 +30,7 @@ public final class Requests {
 
     private Requests() {}
 
-    /** Counts in steps of a length. */
+    /** Counts the requests of a selection in time steps of {@code stepSeconds}. */
     public static RequestReport count(
             DiagnosisSession session, Selection selection, long stepSeconds)
             throws InterruptedException {
@@ -39,7 +39,8 @@ public final class Requests {
         Map<Stratum, Tally> strata = new HashMap<>(population.countTable().of(Kind.REQUEST));
         Requests requests = new Requests();
         if (!population.isExact() && selection.isEverything()) {
-            // Blocks have counted their roots, which leaves only the other requests to the sample.
+            // Blocks store counts of their root spans, so only the requests without a root are
+            // estimated from the sample.
             strata.keySet().removeIf(stratum -> (stratum.variant() & Stratum.ROOTLESS) == 0);
             strata.putAll(session.sums(population.plan().of(Kind.REQUEST)).tallies());
         }

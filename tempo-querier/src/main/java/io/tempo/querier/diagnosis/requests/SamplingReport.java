@@ -10,16 +10,17 @@ import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.population.Population;
 
 /**
- * Whether traces were sampled before they were stored.
+ * Reports whether traces were sampled before they were stored, as "{@code withThreshold} of {@code
+ * traces}".
  *
- * @param traces 100, or all if they are fewer
- * @param withThreshold so many of these have a sampling threshold above zero in their trace state,
- *     by the share of such requests; at least 1 if any service has one
+ * @param traces 100, or the number of all traces if there are fewer
+ * @param withThreshold how many of these would have a sampling threshold above zero in their trace
+ *     state, going by the share of such requests; at least 1 if any service has a threshold
  */
 public record SamplingReport(int traces, long withThreshold) {
     private static final int TRACES = 100;
 
-    /** Counts the traces. */
+    /** Computes the report for a selection. */
     public static SamplingReport of(DiagnosisSession session, Selection selection)
             throws InterruptedException {
         CountTable traces;

@@ -7,26 +7,37 @@ import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import java.util.LongSummaryStatistics;
 
 /**
- * The time up to which pages are quick. Spans get their rows when their block is written, and a
- * busy server has many in memory that have none yet.
+ * Reports the time up to which a diagnosis is fast. A diagnosis counts rows, which are summaries
+ * that are built when a block is written. A busy server has many spans in memory without rows, and
+ * building these on demand is slow.
  *
- * @param busy whether it has so many. If not, pages are quick up to the present
- * @param endUnixMs the end of the rows, in whole seconds and at most a minute ago; the present if
- *     the server is not busy
+ * @param busy whether the server has many spans without rows. If not, a diagnosis is fast up to the
+ *     present
+ * @param endUnixMs the time up to which rows exist, in whole seconds and at most a minute ago; the
+ *     present if the server is not busy
  */
 public record SettledReport(boolean busy, long endUnixMs) {
-    /** So many spans get their rows in a fraction of a second. */
+    /**
+     * A server is busy if more spans than this lack their rows. For fewer, rows can be built in a
+     * fraction of a second.
+     */
     private static final long BUSY_SPANS = 100_000;
 
-    /** SDKs export every five seconds, and a page also looks a little beyond its end. */
+    /**
+     * The end lies this long before the first arrival of a span without rows. SDKs export every
+     * five seconds, and a diagnosis also reads a little beyond the end of its range.
+     */
     private static final long EXPORT_MILLIS = 10_000;
 
     private static final long MAX_AGE_MILLIS = 50_000;
 
-    /** The end moves in such steps, so that the pages of some seconds share their joins. */
+    /**
+     * The end is rounded down to a multiple of this, so that requests within a few seconds have the
+     * same range and can share their joins of split traces.
+     */
     private static final long STEP_MILLIS = 5_000;
 
-    /** Asks all places that have spans in memory. */
+    /** Computes the report by querying all sources that hold spans in memory. */
     public static SettledReport of(DiagnosisSession session) throws InterruptedException {
         long now = session.now().toEpochMilli();
         LongSummaryStatistics spans = new LongSummaryStatistics();

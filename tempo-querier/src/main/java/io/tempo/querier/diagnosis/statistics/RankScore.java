@@ -3,28 +3,36 @@ package io.tempo.querier.diagnosis.statistics;
 import java.util.Arrays;
 
 /**
- * Tests whether the values of one side tend to be larger than those of the other. Values are
- * compared only within strata, so that a different mix of requests is no difference. This is
- * Wilcoxon's rank-sum test with ties, stratified as by van Elteren (1960). It assumes no
- * distribution, resists outliers, and also serves for values that are only 0 or 1.
+ * Tests whether the current values tend to be larger than the baseline's. Values are compared only
+ * within strata (groups of similar requests), so that a different mix of requests is not a
+ * difference.
+ *
+ * <p>This is Wilcoxon's rank-sum test with ties, stratified as by van Elteren (1960). It assumes no
+ * distribution, resists outliers, and also works for values that are only 0 or 1.
  */
 public final class RankScore {
 
-    /** Chance gives this score once in 20 tests. */
+    /** The score of a one-sided test at the 5% level: chance reaches it once in 20 tests. */
     private static final double SUGGESTIVE = 1.645;
 
-    /** With fewer values on a side, or fewer rare events, the score is far from normal. */
+    /**
+     * The least number of values in each sample. With fewer, or with fewer rare events than {@link
+     * #MIN_EVENTS}, the score is far from normally distributed.
+     */
     public static final int MIN_VALUES = 3;
 
     public static final int MIN_EVENTS = 5;
 
-    /** Even few tests ask for a score of 3.5, since requests are not independent of each other. */
+    /**
+     * The correction assumes at least this many tests, which demands a score of 3.5, because
+     * requests are not independent of each other.
+     */
     private static final int MIN_TESTS = 23;
 
     private double excess;
     private double variance;
 
-    /** Adds a stratum. */
+    /** Adds the current and the baseline values of one stratum, and returns this object. */
     public RankScore add(double[] current, double[] baseline) {
         double[] a = current.clone();
         double[] b = baseline.clone();
@@ -59,7 +67,10 @@ public final class RankScore {
         return this;
     }
 
-    /** Adds a stratum of values that are 0 or 1, by their numbers and their shares of ones. */
+    /**
+     * Adds a stratum whose values are all 0 or 1. Each sample is given by its size and its share of
+     * ones.
+     */
     public RankScore addShares(
             double current, double currentShare, double baseline, double baselineShare) {
         double all = current + baseline;
@@ -72,39 +83,48 @@ public final class RankScore {
         return this;
     }
 
-    /** The difference in standard deviations; positive if the current values are larger. */
+    /** Returns the difference in standard deviations; positive if the current values are larger. */
     public double score() {
         return variance < 1e-12 ? 0 : excess / Math.sqrt(variance);
     }
 
     /**
-     * Whether chance does not explain a difference that has the sign of {@code direction}.
+     * Returns whether there is a significant difference with the sign of {@code direction}.
      *
-     * @param tests how many such questions one answer asks
+     * @param tests how many such tests one report makes, to correct for multiple tests
      */
     public boolean confirms(double direction, int tests) {
         return score() * Math.signum(direction) >= significant(tests);
     }
 
-    /** The score that chance gives once in some dozens of answers, by Bonferroni's correction. */
+    /**
+     * Returns the least significant score for a report that makes {@code tests} tests. By
+     * Bonferroni's correction, chance reaches it once in some dozens of reports.
+     */
     public static double significant(int tests) {
         return Math.sqrt(2 * Math.log(20.0 * Math.max(MIN_TESTS, tests)));
     }
 
-    /** Whether the values lean that way, which needs other evidence. */
+    /**
+     * Returns whether there is weak evidence for a difference with the sign of {@code direction},
+     * which another test must confirm.
+     */
     public boolean suggests(double direction) {
         return score() * Math.signum(direction) >= SUGGESTIVE;
     }
 
-    /** Whether so many events among so many values can be tested. */
+    /**
+     * Returns whether there are enough events, and enough values in all, for the test to be valid.
+     */
     public static boolean hasEnoughEvents(double events, int values) {
         return values >= MIN_VALUES && Math.round(events) >= Math.min(MIN_EVENTS, values);
     }
 
     /**
-     * By how many standard deviations a count of events exceeds an earlier one.
+     * Returns by how many standard deviations a count of events exceeds an earlier count.
      *
-     * @param exposure the requests or the time of the count, as a multiple of those of the earlier
+     * @param exposure the requests or the time behind {@code events}, divided by those behind
+     *     {@code earlier}
      */
     public static double growth(double events, double earlier, double exposure) {
         return (events - exposure * earlier) / Math.sqrt(exposure * (events + earlier));

@@ -5,30 +5,41 @@ import io.tempo.querier.diagnosis.Figures;
 import java.util.Arrays;
 
 /**
- * Tests whether durations changed by a factor that their usual spread does not explain: a t-test on
- * logarithms, within strata. A small baseline says little about the spread, so it is moderated with
- * a wide one (Smyth, 2004). The most extreme current value counts only as the next one does, so one
- * outlier is never a change.
+ * Tests whether durations changed by a factor that their usual spread does not explain. This is a
+ * t-test on logarithms, within strata. A small baseline says little about the spread, so its
+ * variance is moderated with a wide prior (Smyth, 2004). The most extreme current value is replaced
+ * by the second most extreme, so a single outlier is never a change.
  */
 public final class RatioScore {
 
-    /** Added to the usual score, because durations have longer tails than the test assumes. */
+    /**
+     * Added to the score that significance requires, because durations have longer tails than the
+     * test assumes.
+     */
     private static final double MARGIN = 1.5;
 
-    /** The assumed variance, that of a factor of e, counts as so many values. */
+    /**
+     * The weight of the prior variance, as a number of values. The prior assumes that durations
+     * vary by a factor of e.
+     */
     private static final double PRIOR_VALUES = 2;
 
-    /** Added to each duration, so that jitter below a millisecond is no large factor. */
+    /**
+     * Added to each duration, so that jitter below a millisecond does not look like a large factor.
+     */
     private static final double OFFSET_MILLIS = 1;
 
     private double[] residuals = {};
     private double squares = PRIOR_VALUES;
     private double freedom = PRIOR_VALUES;
 
-    /** The variance of the sum of the residuals, in units of that of one value. */
+    /** The variance of the sum of the residuals, as a multiple of the variance of one value. */
     private double spread;
 
-    /** Adds a stratum, in milliseconds; neither side is empty. */
+    /**
+     * Adds the current and the baseline durations of one stratum, in milliseconds. Neither array
+     * may be empty.
+     */
     public RatioScore add(double[] current, double[] baseline) {
         double[] logs = Arrays.stream(baseline).map(RatioScore::log).toArray();
         double mean = Figures.mean(logs);
@@ -43,7 +54,11 @@ public final class RatioScore {
         return this;
     }
 
-    /** As {@link RankScore#confirms}. */
+    /**
+     * Returns whether there is a significant change with the sign of {@code direction}.
+     *
+     * @param tests how many such tests one report makes, to correct for multiple tests
+     */
     public boolean confirms(double direction, int tests) {
         double[] sorted =
                 Arrays.stream(residuals).map(r -> r * Math.signum(direction)).sorted().toArray();
