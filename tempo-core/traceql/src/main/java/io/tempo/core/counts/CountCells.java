@@ -6,7 +6,7 @@ import com.google.protobuf.CodedOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** Sparse counts by step and by bin of durations. Not thread-safe. */
+/** A sparse table of counts by time step and duration bin. Not thread-safe. */
 public final class CountCells {
 
     static final int STEP_BITS = 33;
@@ -17,26 +17,33 @@ public final class CountCells {
     private static final int COMPACTIONS_BEFORE_CACHE = 12;
     private static final int READ_AT_ONCE = 1 << 13;
 
-    /** Step, bin and count in one number, so that a plain sort brings equal cells together. */
+    /**
+     * Each entry packs a step, a bin and a count into one long, so that a plain sort brings equal
+     * cells together.
+     */
     private long[] entries = new long[4];
 
     private int size;
 
     /**
-     * By the hash of a cell, where it was last added; null while there are few. This saves most
-     * sorting.
+     * A cache from the hash of a cell to the index of its latest entry, which avoids most sorting.
+     * Null until the entries have been compacted several times.
      */
     private int[] recent;
 
     private int compactions;
 
-    /** Takes counts. A cell with a very large count comes several times. */
+    /**
+     * Receives the count of a cell. The same cell may be visited several times, and its counts add
+     * up.
+     */
     public interface Visitor {
         void accept(long step, int bin, long count);
     }
 
     /**
-     * Bin {@code b} has the durations of more than 2^((b - 1) / 2) nanoseconds, up to 2^(b / 2).
+     * Returns the bin of a duration. Bin {@code b} holds the durations above 2^((b - 1) / 2)
+     * nanoseconds, up to 2^(b / 2).
      */
     public static int binOf(long nanos) {
         if (nanos <= 1) {
@@ -87,7 +94,7 @@ public final class CountCells {
         }
     }
 
-    /** Sorts the cells, and adds up equal ones. */
+    /** Sorts the entries, and merges those of the same cell. */
     void compact() {
         int all = size;
         Arrays.sort(entries, 0, all);
@@ -97,7 +104,7 @@ public final class CountCells {
         }
     }
 
-    /** Visits the cells; in ascending order only after {@link #compact}. */
+    /** Visits all cells. They are in ascending order only after {@link #compact}. */
     public void forEach(Visitor visitor) {
         for (int i = 0; i < size; i++) {
             long cell = entries[i] >> COUNT_BITS;
@@ -118,14 +125,18 @@ public final class CountCells {
         }
     }
 
-    /** Fills empty cells with what {@link #write} wrote; returns the sum of the counts. */
+    /**
+     * Reads what {@link #write} wrote into this object, which must be empty. Returns the sum of the
+     * counts.
+     */
     long read(CodedInputStream in, long steps) throws IOException {
         long total = 0;
         long cell = 0;
         int all = in.readUInt32();
         while (size < all) {
             if (size == entries.length) {
-                // A cache holds no spare room, and a damaged number allocates little.
+                // Grow in steps up to the exact size. Cached cells then waste no space, and a
+                // corrupt size cannot cause a huge allocation.
                 entries = Arrays.copyOf(entries, Math.min(all, Math.max(READ_AT_ONCE, 2 * size)));
             }
             cell += in.readUInt64();

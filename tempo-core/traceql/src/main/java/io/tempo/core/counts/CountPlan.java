@@ -6,14 +6,16 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * What a census counts, in which time, and in which steps.
+ * Defines what a {@link CountTable} counts: the time range, the length of its steps, and the kinds
+ * of things.
  *
- * @param startSecond the first that counts, in unix time
- * @param endSecond the last that counts. It belongs to the last step, even if it would begin one
+ * @param startSecond the first second that is counted, in Unix time
+ * @param endSecond the last second that is counted. It belongs to the last step, even if it would
+ *     begin a new one
  */
 public record CountPlan(
         long startSecond, long endSecond, long stepSeconds, Set<Stratum.Kind> kinds) {
-    /** The last second that a census can have. */
+    /** The latest Unix second that a count table can hold. */
     public static final long MAX_SECOND = (1L << CountCells.STEP_BITS) - 1;
 
     public CountPlan {
@@ -28,32 +30,42 @@ public record CountPlan(
         }
     }
 
-    /** The plan of a block, which counts everything for each second of all times. */
+    /**
+     * Returns the plan for the counts that a block stores: all kinds, at all times, in steps of one
+     * second.
+     */
     public static CountPlan ofAllTimes() {
         return new CountPlan(0, MAX_SECOND, 1, EnumSet.allOf(Stratum.Kind.class));
     }
 
-    /** The same time and steps for other kinds. */
+    /** Returns a plan with the same time range and steps that counts other kinds. */
     public CountPlan of(Stratum.Kind... others) {
         return new CountPlan(startSecond, endSecond, stepSeconds, Set.of(others));
     }
 
+    /** Returns the number of steps in the time range; at least 1. */
     public long steps() {
         return Math.max(1, Math.ceilDiv(endSecond - startSecond, stepSeconds));
     }
 
+    /** Returns whether this plan counts the given kind. */
     public boolean counts(Stratum.Kind kind) {
         return kinds.contains(kind);
     }
 
+    /** Returns whether a Unix second lies within the time range, including both ends. */
     public boolean covers(long second) {
         return second >= startSecond && second <= endSecond;
     }
 
-    /** The step of a second; the first or last one if it is outside of the range. */
+    /**
+     * Returns the step that contains a Unix second; the first or the last step if the second is
+     * outside the range.
+     */
     public long stepOf(long second) {
         long offset = Math.clamp(second - startSecond, 0, Math.max(0, endSecond - startSecond - 1));
-        // A stored census asks this for each span, and a division takes longer than the count.
+        // Skip the division for the one-second steps of stored counts. This runs for each span, and
+        // dividing takes longer than counting.
         return stepSeconds == 1 ? offset : offset / stepSeconds;
     }
 }

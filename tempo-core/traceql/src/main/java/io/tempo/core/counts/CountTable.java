@@ -12,15 +12,23 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A {@link Tally} for each {@link Stratum}. Its size has a bound: strata beyond the limits are
- * counted in coarser ones. Thread-safe only as long as nothing is added.
+ * Counts of traces, requests, errors or spans over time, with one {@link Tally} for each {@link
+ * Stratum} (a group such as the failed spans of one operation). The table's size is bounded: once a
+ * limit is reached, new strata are merged into coarser ones. Thread-safe only as long as nothing is
+ * added.
  */
 public final class CountTable {
 
-    /** More messages of one error differ in something that is not masked. */
+    /**
+     * Limits the messages of one error that are counted separately. Further messages probably
+     * contain a variable part that was not masked.
+     */
     private static final int MAX_MESSAGES = 64;
 
-    /** Of each kind, so that thousands of operations leave room for an error. */
+    /**
+     * Limits the strata of each kind. The limit is per kind, so that thousands of operations cannot
+     * crowd out an error.
+     */
     private static final int MAX_STRATA = 5_000;
 
     private static final int STRATUM_BYTES = 400;
@@ -30,31 +38,32 @@ public final class CountTable {
     private final Multiset<Stratum> messages = HashMultiset.create();
     private final CountPlan plan;
 
-    /** An empty census. */
+    /** Creates an empty table. */
     public CountTable(CountPlan plan) {
         this.plan = plan;
     }
 
+    /** Returns the time range, the steps and the kinds that this table counts. */
     public CountPlan plan() {
         return plan;
     }
 
-    /** All strata, each with a count of at least 1. */
+    /** Returns the tally of each stratum. Each has a count of at least 1. */
     public Map<Stratum, Tally> tallies() {
         return Collections.unmodifiableMap(tallies);
     }
 
-    /** The strata of a kind. */
+    /** Returns the tallies of the strata of one kind. */
     public Map<Stratum, Tally> of(Stratum.Kind kind) {
         return Maps.filterKeys(tallies(), stratum -> stratum.kind() == kind);
     }
 
-    /** The sum of the counts of a kind. */
+    /** Returns the total count of one kind, without sampling weights. */
     public long count(Stratum.Kind kind) {
         return of(kind).values().stream().mapToLong(Tally::count).sum();
     }
 
-    /** The traces in each step, with those that were not read. */
+    /** Returns the number of traces in each step, scaled up for traces that were not read. */
     public double[] tracesBySteps() {
         double[] all = new double[(int) plan.steps()];
         of(Stratum.Kind.TRACE)
@@ -70,9 +79,10 @@ public final class CountTable {
     }
 
     /**
-     * Adds what the plan covers of another census.
+     * Adds the counts of another table, limited to the time range and the kinds of this table's
+     * plan.
      *
-     * @param other has the same steps, or steps of a second
+     * @param other must have the same steps as this table, or steps of one second
      */
     public void add(CountTable other) {
         other.tallies.forEach(
@@ -83,7 +93,10 @@ public final class CountTable {
                 });
     }
 
-    /** The tally in which a stratum is counted; it is added if it is new. */
+    /**
+     * Returns the tally for a stratum, and creates it if needed. Beyond the limits, this is the
+     * tally of a coarser stratum.
+     */
     public Tally tally(Stratum stratum) {
         Tally known = tallies.get(stratum);
         if (known != null) {
@@ -105,7 +118,7 @@ public final class CountTable {
                 });
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         long bytes = 0;
         for (Map.Entry<Stratum, Tally> one : tallies.entrySet()) {
@@ -117,7 +130,7 @@ public final class CountTable {
         return bytes;
     }
 
-    /** The census with its plan, as it is stored and sent. */
+    /** Serializes this table with its plan, for storing or sending it. */
     public byte[] toBytes() {
         return CountTableCodec.encode(plan, tallies);
     }
@@ -125,7 +138,7 @@ public final class CountTable {
     /**
      * Reads what {@link #toBytes} wrote.
      *
-     * @throws IOException if the bytes are no census
+     * @throws IOException if the bytes are not a valid count table
      */
     public static CountTable fromBytes(ByteBuffer bytes) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(bytes);

@@ -11,7 +11,10 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The bytes of a {@link CountTable}: its plan, then each stratum with its tally. */
+/**
+ * Encodes and decodes a {@link CountTable}. The format is the plan, followed by each stratum with
+ * its tally.
+ */
 final class CountTableCodec {
 
     private CountTableCodec() {}

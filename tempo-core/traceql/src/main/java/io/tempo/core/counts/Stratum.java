@@ -8,13 +8,16 @@ import io.tempo.core.cause.Outcome;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Spans, requests or errors that are counted together.
+ * A group of traces, requests, errors or spans that are counted together, such as the failed spans
+ * of one operation.
  *
- * @param service the full name; "" where the kind has none, and likewise {@code operation}
- * @param error of an {@link Kind#ERROR}, a hash of its key without the message; else 0
- * @param message of an {@link Kind#ERROR}, a hash of its masked message; else 0
- * @param variant of a {@link Kind#REQUEST}, the sum of {@link #ROOTLESS} and {@link #UNSURE}
- * @param adjustedCount how many each one stands for, if others were dropped or not read; else 1
+ * @param service the full name of the service. Like {@code operation}, it is "" for traces and
+ *     requests
+ * @param error for an {@link Kind#ERROR}, a hash of its key without the message; otherwise 0
+ * @param message for an {@link Kind#ERROR}, a hash of its masked message; otherwise 0
+ * @param variant for a {@link Kind#REQUEST}, the flags {@link #ROOTLESS} and {@link #UNSURE}
+ * @param adjustedCount how many each counted one represents if others were dropped by sampling or
+ *     not read; otherwise 1
  */
 public record Stratum(
         Kind kind,
@@ -25,25 +28,30 @@ public record Stratum(
         long message,
         int variant,
         double adjustedCount) {
-    /** The operation of the strata that exceed the limit of a census. */
+    /**
+     * The operation name under which strata are merged once a count table has reached its limit.
+     */
     public static final String OTHER_OPERATIONS = "(other operations)";
 
-    /** The operation of all calls of a service to databases. */
+    /** The operation name under which all database calls of a service are counted. */
     public static final String DATABASES = "(databases)";
 
-    /** The variant of requests whose root is missing, so that their top span counts. */
+    /**
+     * The flag in {@code variant} for requests whose root is missing, so that their topmost span is
+     * counted instead.
+     */
     public static final int ROOTLESS = 1;
 
-    /** The variant of requests whose outcome is a guess. */
+    /** The flag in {@code variant} for requests whose outcome is a guess. */
     public static final int UNSURE = 2;
 
-    /** What is counted. The order is part of the stored format. */
+    /** What a stratum counts. The order of the constants is part of the stored format. */
     public enum Kind {
-        /** Traces. A block counts the parts that it has. */
+        /** Traces. In the counts of a block, each fragment of a split trace counts as one. */
         TRACE,
         /** Requests, by their duration and their outcome. */
         REQUEST,
-        /** The traces in which an error began, by its key. */
+        /** Traces with an error, by the error's key. */
         ERROR,
         /** Roots, server spans and consumer spans, by operation and their own outcome. */
         ENTRY,
@@ -51,12 +59,12 @@ public record Stratum(
         INNER
     }
 
-    /** A stratum of traces or requests, which have no names. */
+    /** Returns a stratum of traces or of requests, which has no service and no operation. */
     public static Stratum of(Kind kind, Outcome outcome, int variant, double adjustedCount) {
         return new Stratum(kind, "", "", outcome, 0, 0, variant, adjustedCount);
     }
 
-    /** The stratum of an error, whatever became of its requests. */
+    /** Returns the stratum of the traces that have an error, whatever their outcome. */
     public static Stratum of(ErrorKey key) {
         return new Stratum(
                 Kind.ERROR,
@@ -78,7 +86,8 @@ public record Stratum(
     }
 
     Stratum withAnyOperation(String ofService) {
-        // A sampler may give each trace a threshold of its own.
+        // Round the weight to four significant bits. A sampler may give each trace its own
+        // threshold, which would give each its own stratum.
         double rounded =
                 Math.scalb(
                         Math.rint(Math.scalb(adjustedCount, 3 - Math.getExponent(adjustedCount))),

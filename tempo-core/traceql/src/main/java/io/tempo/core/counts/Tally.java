@@ -5,35 +5,41 @@ import com.google.protobuf.CodedOutputStream;
 
 import java.io.IOException;
 
-/** The counts of one stratum by step. Not thread-safe. */
+/** The counts of one {@link Stratum} by time step and duration bin. Not thread-safe. */
 public final class Tally {
     private final CountCells cells = new CountCells();
     private long count;
     private long firstSecond = Long.MAX_VALUE;
     private long lastSecond;
 
-    /** The exact number, without the weight of its stratum. */
+    /** Returns the total count, without the sampling weight of the stratum. */
     public long count() {
         return count;
     }
 
-    /** When the first one counts, in unix time. */
+    /** Returns the earliest Unix second at which anything was counted. */
     public long firstSecond() {
         return firstSecond;
     }
 
+    /** Returns the counts by step and duration bin. */
     public CountCells cells() {
         return cells;
     }
 
-    /** The counts in each of so many steps. */
+    /**
+     * Returns the count of each step, summed over all bins, as an array of {@code steps} elements.
+     */
     public double[] bySteps(int steps) {
         double[] counts = new double[steps];
         cells.forEach((step, _, more) -> counts[(int) step] += (double) more);
         return counts;
     }
 
-    /** Counts so many more at a second of a plan, in a {@linkplain CountCells#binOf bin}. */
+    /**
+     * Adds {@code more} to the count of a {@linkplain CountCells#binOf duration bin}, in the plan's
+     * step that contains {@code second}.
+     */
     public void add(CountPlan plan, long second, int bin, long more) {
         cells.add(plan.stepOf(second), bin, more);
         count += more;
@@ -42,7 +48,8 @@ public final class Tally {
     }
 
     /**
-     * Adds the part of another tally that a plan covers; the other's steps are those of its own.
+     * Adds the counts of another tally that lie within the time range of {@code plan}. {@code
+     * ofOther} is the plan that defines the other tally's steps.
      */
     void add(Tally other, CountPlan ofOther, CountPlan plan) {
         long first = Math.min(firstSecond, other.firstSecond);
@@ -59,7 +66,10 @@ public final class Tally {
         }
     }
 
-    /** Whether it counts anything that a plan covers. */
+    /**
+     * Returns whether this tally, whose steps {@code own} defines, has any count within the time
+     * range of {@code plan}.
+     */
     boolean isIn(CountPlan own, CountPlan plan) {
         if (plan.covers(firstSecond) || plan.covers(lastSecond)) {
             return true;

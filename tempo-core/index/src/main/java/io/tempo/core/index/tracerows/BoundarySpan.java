@@ -4,15 +4,16 @@ import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.Verdict;
 
 /**
- * A span at which two parts of a trace may meet: an orphan, whose parent is missing in its part, or
- * a span that may be the parent of an orphan in another part.
+ * A span at which two fragments of a split trace may connect. A fragment consists of the spans that
+ * a trace has in one block or segment. A boundary span is either an orphan, whose parent is not in
+ * its fragment, or a possible parent of an orphan in another fragment.
  *
  * @param id the {@linkplain SpanRows#shortId short id} of the span
- * @param parentId of an orphan, the short id of its parent; else 0
- * @param second when the span started, in unix time
+ * @param parentId for an orphan, the short id of its parent; otherwise 0
+ * @param second the start of the span, in Unix seconds
  * @param duration a bucket of {@link Durations}
- * @param outcome of an orphan, that of the {@link Verdict} on it and its siblings
- * @param cause the position of that verdict's cause among the errors of the part; -1 without one
+ * @param outcome for an orphan, the outcome of the {@link Verdict} on it and its siblings
+ * @param cause the index of that verdict's cause among the fragment's errors; -1 if it has none
  */
 public record BoundarySpan(
         SpanType type,
@@ -23,7 +24,7 @@ public record BoundarySpan(
         Outcome outcome,
         Verdict.Reach reach,
         int cause) {
-    /** A span of the trace in a row, which may be the parent of an orphan. */
+    /** Returns a span of the trace in {@code row} as a possible parent of an orphan. */
     public static BoundarySpan ofParent(TraceRows traces, int row, SpanRows chunk, int span) {
         return new BoundarySpan(
                 traces.spanType(chunk.type(span)),
@@ -36,6 +37,10 @@ public record BoundarySpan(
                 -1);
     }
 
+    /**
+     * Returns whether this span's parent is missing from its fragment. If not, the span is a
+     * possible parent.
+     */
     public boolean isOrphan() {
         return parentId != 0;
     }

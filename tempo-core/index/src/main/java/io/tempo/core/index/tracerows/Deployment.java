@@ -14,7 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Where a service runs, and in which version. Each is "" if its resource does not say.
+ * The environment in which a service runs, and its version. Each is "" if the service's resource
+ * attributes do not state it.
  *
  * @param environment such as {@code production}
  */
@@ -26,14 +27,14 @@ public record Deployment(String environment, String version) {
             List.of("deployment.environment.name", "deployment.environment");
     private static final List<String> VERSION = List.of("service.version");
 
-    /** The columns that are read. */
+    /** The columns that {@link #ofResources} reads. */
     static final List<TableColumn> COLUMNS =
             Stream.concat(ENVIRONMENT.stream(), VERSION.stream())
                     .<TableColumn>map(
                             key -> new TableColumn.Attribute(AttributeScope.RESOURCE, key, true))
                     .toList();
 
-    /** The deployment of each resource of a table. */
+    /** Returns the deployment of each resource of a table. */
     static List<Deployment> ofResources(TraceTable table) {
         NameList names = new NameList();
         IntUnaryOperator environments =

@@ -20,8 +20,8 @@ import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
 
 /**
- * The texts, span types and error types that rows name by number. They are decoded when they are
- * asked for, since a row group may have 100,000 names of which a page needs few. Thread-safe.
+ * The strings, span types and error types that rows refer to by number. Entries are decoded on
+ * demand, since a row group may have 100,000 names of which a query needs only a few. Thread-safe.
  */
 final class Dictionary {
     private static final int SERVICE = 0;
@@ -46,10 +46,10 @@ final class Dictionary {
     private static final List<SpanKind> KINDS = List.of(SpanKind.values());
     private static final List<SpanOutcome> OUTCOMES = List.of(SpanOutcome.values());
 
-    /** So many entries of each kind stay decoded. */
+    /** Limits the cache of decoded entries: only those with a lower number are cached. */
     private static final int MAX_DECODED = 1 << 13;
 
-    /** Heap bytes of a decoded text or span type, about. */
+    /** The approximate heap size of a decoded string or span type. */
     private static final int DECODED_BYTES = 80;
 
     private static final int ERROR_TYPE_BYTES = 1500;
@@ -58,7 +58,8 @@ final class Dictionary {
     private final ByteStrings errorTypes;
     private final PackedColumns spanTypes;
 
-    // Threads may decode an entry twice; all entries are immutable.
+    // These caches need no locks. Two threads may decode the same entry, which is harmless because
+    // entries are immutable.
     private final String[] decodedTexts;
     private final SpanType[] decodedSpanTypes;
     private final ErrorType[] decodedErrorTypes;
@@ -172,14 +173,19 @@ final class Dictionary {
         return new ByteStrings(bytes, offsets, offsets.length - 1);
     }
 
-    /** Numbers entries as they come. Not thread-safe. */
+    /**
+     * Builds a dictionary, and numbers each distinct entry when it first occurs. Not thread-safe.
+     */
     static final class Builder {
         private final ByteDictionary texts = new ByteDictionary(16);
         private final ByteDictionary errorTypes = new ByteDictionary(16);
         private final PackedColumns.Builder spanTypes = new PackedColumns.Builder(COLUMNS);
         private final Map<SpanType, Integer> spanTypeNumbers = new HashMap<>();
 
-        /** Types mostly come as the same objects, whose content is slow to hash. */
+        /**
+         * Caches the numbers of types by identity. The same objects mostly recur, and their content
+         * is slow to hash.
+         */
         private final IdentityHashMap<Object, Integer> recent = new IdentityHashMap<>();
 
         int text(String text) {

@@ -4,12 +4,13 @@ import io.tempo.core.cause.Verdict;
 import io.tempo.core.model.TraceId;
 
 /**
- * An error in the span in which it began.
+ * One error of a trace, described by the span in which it began.
  *
- * @param startMillis the start of the span in unix time, and {@code endMillis} its end
- * @param traits a bit for each {@link io.tempo.core.cause.Verdict.Trait} that it has
- * @param adjustedCount how many requests it stands for. A trace shows an error if any failed span
- *     was kept, so this is the least count of these spans
+ * @param startMillis the start of the span in Unix milliseconds; {@code endMillis} is its end
+ * @param traits one bit for each {@link io.tempo.core.cause.Verdict.Trait} that the error has
+ * @param adjustedCount how many requests the error represents, because of sampling. A trace shows
+ *     the error if any of its failed spans was kept, so this is the lowest adjusted count among
+ *     those spans
  */
 public record ErrorRow(
         TraceId trace,
@@ -21,11 +22,12 @@ public record ErrorRow(
         long endMillis,
         int traits,
         double adjustedCount) {
+    /** Returns whether this error has a trait. */
     public boolean has(Verdict.Trait trait) {
         return (traits >>> trait.ordinal() & 1) == 1;
     }
 
-    /** The same error with or without a trait. */
+    /** Returns a copy of this error with a trait set or cleared. */
     public ErrorRow with(Verdict.Trait trait, boolean hasIt) {
         int bit = 1 << trait.ordinal();
         int changed = hasIt ? traits | bit : traits & ~bit;
@@ -33,13 +35,16 @@ public record ErrorRow(
                 trace, spanId, span, type, message, startMillis, endMillis, changed, adjustedCount);
     }
 
-    /** The same error in another group. */
+    /** Returns a copy of this error with another type. */
     public ErrorRow with(ErrorType other) {
         return new ErrorRow(
                 trace, spanId, span, other, message, startMillis, endMillis, traits, adjustedCount);
     }
 
-    /** The second at which it counts, in unix time. */
+    /**
+     * Returns the Unix second at which the error is counted: the start of its span, or the end if
+     * the span is long.
+     */
     public long second() {
         return TraceRows.countedSecond(startMillis / 1000, 1_000_000 * (endMillis - startMillis));
     }

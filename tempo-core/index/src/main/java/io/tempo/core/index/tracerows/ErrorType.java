@@ -6,13 +6,13 @@ import io.tempo.core.tempopb.TraceCause;
 import java.util.List;
 
 /**
- * What the errors of a group share.
+ * The properties that all errors of one group have in common.
  *
- * @param fields as {@link io.tempo.core.cause.Verdict.Origin#type}
- * @param chain the keys of the calls that passed such an error on
+ * @param fields see {@link io.tempo.core.cause.Verdict.Origin#type}
+ * @param chain the error keys of the calls that passed such an error on
  */
 public record ErrorType(TraceCause fields, ErrorKey key, List<ErrorKey> chain) {
-    /** The type with some fields. */
+    /** Returns the type for the given fields, whose messages must already be masked. */
     public static ErrorType of(TraceCause fields) {
         return new ErrorType(
                 fields,

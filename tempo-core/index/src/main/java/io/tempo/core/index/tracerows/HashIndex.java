@@ -8,43 +8,52 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.LongStream;
 
-/** Numbers 64-bit hashes from 0, in the order in which they are added. Not thread-safe. */
+/**
+ * A set of 64-bit hashes that numbers them from 0, in the order in which they are added. Not
+ * thread-safe.
+ */
 public final class HashIndex {
     private long[] hashes;
 
-    /** By open addressing, the number of a hash plus one; 0 for a free slot. */
+    /**
+     * An open-addressing table. Each slot holds the number of a hash plus one, or 0 if it is free.
+     */
     private int[] slots;
 
     private int size;
 
-    /** An empty index that holds so many hashes without growing. */
+    /** Creates an empty index that holds {@code expected} hashes without growing. */
     public HashIndex(int expected) {
         hashes = new long[Math.max(4, expected)];
         slots = new int[4 * Integer.highestOneBit(hashes.length)];
     }
 
-    /** An index of some hashes. */
+    /** Returns an index of the given hashes. */
     public static HashIndex of(LongStream hashes) {
         HashIndex index = new HashIndex(0);
         hashes.forEach(index::add);
         return index;
     }
 
+    /** Returns the number of distinct hashes. */
     public int size() {
         return size;
     }
 
-    /** The hash with a number. */
+    /** Returns the hash that has the given number. */
     public long hash(int number) {
         return hashes[number];
     }
 
-    /** The number of a hash; -1 if it was not added. */
+    /** Returns the number of a hash; -1 if it was not added. */
     public int find(long hash) {
         return slots[slotOf(hash)] - 1;
     }
 
-    /** The number of a hash, which is the earlier {@link #size} if the hash is new. */
+    /**
+     * Adds a hash if it is new, and returns its number. A new hash gets the number that {@link
+     * #size} returned before the call.
+     */
     public int add(long hash) {
         int slot = slotOf(hash);
         if (slots[slot] != 0) {
@@ -71,12 +80,12 @@ public final class HashIndex {
         return slot;
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return (long) Long.BYTES * hashes.length + (long) Integer.BYTES * slots.length;
     }
 
-    /** Writes the hashes in their order. */
+    /** Writes the hashes in the order of their numbers. */
     public void write(PageOutput out) {
         out.writeVarint(size);
         for (int number = 0; number < size; number++) {

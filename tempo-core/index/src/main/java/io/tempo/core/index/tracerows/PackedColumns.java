@@ -7,9 +7,10 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * A table of numbers, which takes the same bytes in memory and in a page. Each column has its least
- * value, and the differences from it as byte planes: first the lowest byte of all rows, then the
- * next. Planes compress well, and need no decoding. Immutable.
+ * A compact table of longs that has the same bytes in memory as in an index page. Each column
+ * stores its minimum, and each value's difference from that minimum as byte planes: first the
+ * lowest byte of all rows, then the next byte, and so on. Planes compress well, and values can be
+ * read without a decoding pass. Immutable.
  */
 public final class PackedColumns {
     private static final int MAX_ROWS = 1 << 28;
@@ -18,7 +19,10 @@ public final class PackedColumns {
     private final byte[] bytes;
     private final long[] least;
 
-    /** The position of the first plane of each column, and the end of the last. */
+    /**
+     * The offset in {@code bytes} of each column's first plane. A last element holds the end of the
+     * last column.
+     */
     private final int[] starts;
 
     private PackedColumns(int rows, byte[] bytes, long[] least, int[] starts) {
@@ -28,11 +32,12 @@ public final class PackedColumns {
         this.starts = starts;
     }
 
+    /** Returns the number of rows. */
     public int rows() {
         return rows;
     }
 
-    /** The value of one cell. */
+    /** Returns the value of one cell. */
     public long get(int column, int row) {
         long value = 0;
         int end = starts[column + 1];
@@ -42,12 +47,15 @@ public final class PackedColumns {
         return value + least[column];
     }
 
-    /** The value of a cell in a column of 32-bit numbers. */
+    /** Returns the value of a cell in a column of 32-bit numbers. */
     public int getInt(int column, int row) {
         return (int) get(column, row);
     }
 
-    /** The first row whose value is not less than a given one, in a column that ascends. */
+    /**
+     * Returns the first row whose value is at least {@code value}. The column must be sorted in
+     * ascending order.
+     */
     int firstAtLeast(int column, long value) {
         int low = 0;
         int high = rows;
@@ -62,12 +70,14 @@ public final class PackedColumns {
         return low;
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return bytes.length + 12L * starts.length + 80;
     }
 
-    /** Writes the table. */
+    /**
+     * Writes the table in the form that {@link #read} reads. The number of columns is not written.
+     */
     public void write(PageOutput out) {
         out.writeVarint(rows);
         for (int column = 0; column < least.length; column++) {
@@ -78,9 +88,9 @@ public final class PackedColumns {
     }
 
     /**
-     * Reads a table with so many columns.
+     * Reads a table with the given number of columns.
      *
-     * @throws IOException if the page has none
+     * @throws IOException if the input is not a valid table
      */
     public static PackedColumns read(PageInput in, int columns) throws IOException {
         int rows = in.readVarint(MAX_ROWS);
@@ -100,23 +110,24 @@ public final class PackedColumns {
         return new PackedColumns(rows, bytes, least, starts);
     }
 
-    /** Collects rows. Not thread-safe. */
+    /** Builds a table row by row. Not thread-safe. */
     public static final class Builder {
         private final int columns;
         private long[] cells;
         private int rows;
 
-        /** An empty table with so many columns. */
+        /** Creates a builder for a table with the given number of columns. */
         public Builder(int columns) {
             this.columns = columns;
             this.cells = new long[4 * columns];
         }
 
+        /** Returns the number of rows added so far. */
         public int rows() {
             return rows;
         }
 
-        /** Begins a row of zeros. */
+        /** Appends a row of zeros, whose cells {@link #set} can then fill. */
         public Builder addRow() {
             if ((rows + 1) * columns > cells.length) {
                 cells = Arrays.copyOf(cells, 2 * cells.length);
@@ -135,18 +146,18 @@ public final class PackedColumns {
             return this;
         }
 
-        /** Sets a cell of the last row. */
+        /** Sets a cell of the row that was added last. */
         public Builder set(int column, long value) {
             cells[(rows - 1) * columns + column] = value;
             return this;
         }
 
-        /** Heap bytes, about. */
+        /** Returns the approximate heap size in bytes. */
         public long memoryBytes() {
             return (long) Long.BYTES * cells.length;
         }
 
-        /** The table of the rows so far; the builder is empty afterwards. */
+        /** Returns a table of the rows added so far, and empties this builder. */
         public PackedColumns build() {
             long[] least = new long[columns];
             int[] starts = new int[columns + 1];

@@ -14,9 +14,9 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 
 /**
- * Makes series fewer by giving their rare routes, dependencies, errors and versions one name. An
- * application that puts a word of its users into the names of spans has no end of them. At first
- * all names are kept. Not thread-safe.
+ * Reduces the number of route series by giving rare routes, dependencies, errors and versions one
+ * common name. This is needed because an application that puts user input into span names creates
+ * series without limit. All names are kept until {@link #keepFewer} is called. Not thread-safe.
  */
 final class RareNames {
 
@@ -33,7 +33,7 @@ final class RareNames {
 
     private final List<RouteSeries> all;
 
-    /** For each of the fields, the rank of each of its values by requests. */
+    /** For each of {@link #FIELDS}, the rank of each value by its number of requests. */
     private final List<Map<Object, Integer>> ranks = new ArrayList<>();
 
     private int kept;
@@ -42,7 +42,10 @@ final class RareNames {
         this.all = all;
     }
 
-    /** Keeps fewer names from now on; returns false if only one of each field is left. */
+    /**
+     * Halves the number of names that are kept for each field. Returns false if it cannot be
+     * reduced any further.
+     */
     boolean keepFewer() {
         if (ranks.isEmpty()) {
             FIELDS.forEach(field -> ranks.add(ranksOf(field)));
@@ -83,7 +86,8 @@ final class RareNames {
                 isKept.test(2) ? key.operation() : "",
                 isKept.test(3) ? key.error() : "",
                 isKept.test(4) ? key.deployment() : Deployment.UNKNOWN,
-                // Adaptive sampling has any number of rates.
+                // Adaptive sampling produces any number of rates, so round rare ones to a power of
+                // two.
                 isKept.test(5)
                         ? key.adjustedCount()
                         : Math.pow(2, Math.rint(DoubleMath.log2(key.adjustedCount()))));

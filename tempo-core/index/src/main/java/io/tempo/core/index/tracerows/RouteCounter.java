@@ -7,10 +7,12 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** Adds up the series of some traces of one row group. Not thread-safe. */
+/**
+ * Adds up the {@link RouteSeries} of the traces that it visits in one row group. Not thread-safe.
+ */
 public final class RouteCounter implements RowGroupRows.SpanVisitor {
 
-    /** The pages that it needs. Only errors need the ids. */
+    /** The pages of span rows that this counter needs. The ids are used only to locate errors. */
     public static final Set<SpanRows.Page> PAGES =
             Sets.immutableEnumSet(EnumSet.allOf(SpanRows.Page.class));
 
@@ -19,12 +21,12 @@ public final class RouteCounter implements RowGroupRows.SpanVisitor {
     private final RouteSeries.Builder sums = new RouteSeries.Builder(RouteSeries.STEP_SECONDS);
     private final RouteWalk.Visitor adding = this::add;
 
-    /** By the numbers of the walk, those of the sums. */
+    /** Maps the series numbers of {@code walk} to those of {@code sums}. */
     private int[] numbers = {};
 
     private int numbered;
 
-    /** A counter of traces that each stand for so many stored ones. */
+    /** Creates a counter in which each visited trace represents {@code weight} stored traces. */
     public RouteCounter(TraceRows traces, double weight) {
         this.walk = new RouteWalk(traces);
         this.weight = weight;
@@ -44,7 +46,7 @@ public final class RouteCounter implements RowGroupRows.SpanVisitor {
         sums.add(numbers[series], second, bucket, 1, calls, micros);
     }
 
-    /** The series of the traces so far. */
+    /** Returns the series of the traces visited so far. */
     public RouteSeries series() {
         return sums.fits(RouteSeries.MAX_CELLS)
                 ? sums.build()

@@ -18,27 +18,31 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Time series of routes, from which incidents are found. A <em>route</em> is the operation of a
- * span by which work enters a service: a server span, a consumer span or a root. Its series count
- * its requests and their errors, and say where they spend their time: in the service's own code, in
- * a dependency, on the network or in a queue. A delay thus shows where it happens, and not in every
- * caller.
+ * The time series of routes, in which incidents are detected. A <em>route</em> is the operation of
+ * a span through which work enters a service: a server span, a consumer span or a root. A route's
+ * series count its requests and their errors, and record where the requests spend their time: in
+ * the service's own code, in a dependency, on the network or in a queue. So a delay shows where it
+ * happens, and not in every caller.
  *
- * <p>The series lie on a grid of absolute time. Each has a <em>cell</em> for each step and each
- * bucket of time that has requests. Each part of a split trace counts by itself. Immutable.
+ * <p>The series lie on a grid of absolute time. Each has a <em>cell</em> for each combination of
+ * time step and duration bucket that has requests. Each fragment of a split trace is counted
+ * separately. Immutable.
  */
 public final class RouteSeries implements Weighed {
 
-    /** The length of the steps that are stored. Step {@code n} begins at {@code n} times this. */
+    /**
+     * The length of a stored step. Step {@code n} begins at the Unix second {@code n *
+     * STEP_SECONDS}.
+     */
     public static final int STEP_SECONDS = 10;
 
-    /** The number of buckets. */
+    /** The number of duration buckets; see {@link #bucketOf}. */
     public static final int BUCKETS = 48;
 
-    /** So many cells fit a message between components. */
+    /** Limits the cells of a job's result, so that it fits in one message between components. */
     public static final int MAX_CELLS = 600_000;
 
-    /** Shorter times are never too slow, so they share the first bucket. */
+    /** Durations below this never count as slow, so they all share the first bucket. */
     private static final double FIRST_BUCKET_MICROS = 8000;
 
     private static final int KEY_BYTES = 400;
@@ -54,13 +58,16 @@ public final class RouteSeries implements Weighed {
     private final int stepSeconds;
     private final List<SeriesKey> keys;
 
-    /** They ascend by series, step and bucket. */
+    /** The cells of all series, sorted by series, step and bucket. */
     private final PackedColumns cells;
 
-    /** Takes cells. */
+    /** Receives the cells of a series. */
     @FunctionalInterface
     public interface CellVisitor {
-        /** So many stored requests have made so many calls, which took so long together. */
+        /**
+         * Receives one cell: its number of stored requests, the calls that they made, and their
+         * total time in microseconds.
+         */
         void visit(long step, int bucket, long requests, long calls, long micros);
     }
 
@@ -70,7 +77,7 @@ public final class RouteSeries implements Weighed {
         this.cells = cells;
     }
 
-    /** The series of all traces of a table. */
+    /** Computes the series of all traces of a table. */
     public static RouteSeries of(TableRows rows) throws IOException {
         RouteCounter counter = new RouteCounter(rows.traces(), 1);
         BitSet all = new BitSet();
@@ -80,8 +87,8 @@ public final class RouteSeries implements Weighed {
     }
 
     /**
-     * The bucket of a {@linkplain SeriesKey.Kind#sizeOf size}. Each bucket after the first is √2
-     * times as wide as the one before.
+     * Returns the bucket for a duration in microseconds, or for a {@linkplain SeriesKey.Kind#sizeOf
+     * scaled} number of calls. From the second bucket on, the bounds grow by a factor of √2.
      */
     public static int bucketOf(double micros) {
         double ratio = micros / FIRST_BUCKET_MICROS;
@@ -89,8 +96,9 @@ public final class RouteSeries implements Weighed {
     }
 
     /**
-     * The sum of some series in steps that are a multiple of theirs. If it would have more than so
-     * many cells, the rarest names are {@linkplain RareNames replaced}.
+     * Adds up series into steps of {@code stepSeconds}, which must be a multiple of their own
+     * steps. If the sum would exceed {@code maxCells}, the rarest names are merged; see {@code
+     * RareNames}.
      */
     public static RouteSeries sum(List<RouteSeries> all, int stepSeconds, int maxCells) {
         RareNames rare = new RareNames(all);
@@ -103,20 +111,22 @@ public final class RouteSeries implements Weighed {
         }
     }
 
+    /** Returns the length of a step in seconds. */
     public int stepSeconds() {
         return stepSeconds;
     }
 
-    /** The series by their numbers. */
+    /** Returns the key of each series. The index in this list is the number of the series. */
     public List<SeriesKey> keys() {
         return keys;
     }
 
+    /** Returns the number of cells in all series. */
     public int cellCount() {
         return cells.rows();
     }
 
-    /** Visits the cells of a series, in ascending order. */
+    /** Visits the cells of one series, ordered by step and bucket. */
     public void forEach(int series, CellVisitor visitor) {
         int end = cells.firstAtLeast(SERIES, series + 1L);
         for (int cell = cells.firstAtLeast(SERIES, series); cell < end; cell++) {
@@ -134,7 +144,7 @@ public final class RouteSeries implements Weighed {
         return cells.memoryBytes() + (long) KEY_BYTES * keys.size();
     }
 
-    /** Writes the series. */
+    /** Writes all series with their keys, in the form that {@link #read} reads. */
     public void write(PageOutput out) {
         out.writeVarint(stepSeconds);
         out.writeVarint(keys.size());
@@ -145,7 +155,7 @@ public final class RouteSeries implements Weighed {
     /**
      * Reads what {@link #write} wrote.
      *
-     * @throws IOException if the page has no series
+     * @throws IOException if the input does not hold valid series
      */
     public static RouteSeries read(PageInput in) throws IOException {
         int stepSeconds = in.readVarint(Integer.MAX_VALUE);
@@ -156,22 +166,25 @@ public final class RouteSeries implements Weighed {
         return new RouteSeries(stepSeconds, List.copyOf(keys), PackedColumns.read(in, COLUMNS));
     }
 
-    /** Adds up cells. Not thread-safe. */
+    /** Builds series by adding up cells that arrive in any order. Not thread-safe. */
     static final class Builder {
 
         private static final int BUCKET_BITS = 6;
         private static final int STEP_BITS = 33;
 
-        /** A key takes as much memory as so many cells. */
+        /**
+         * For the limit on cells, each key counts as this many cells, since it takes as much
+         * memory.
+         */
         private static final int CELLS_PER_KEY = 30;
 
         private final int stepSeconds;
         private final Map<SeriesKey, Integer> numbers = new LinkedHashMap<>();
 
-        /** Numbers the cells by their series, step and bucket, which fit 63 bits. */
+        /** Numbers the cells. A cell's key is its series, step and bucket, packed into 63 bits. */
         private final HashIndex positions = new HashIndex(0);
 
-        /** The requests, calls and microseconds of each cell. */
+        /** Three sums for each cell: requests, calls and microseconds. */
         private long[] sums = new long[48];
 
         Builder(int stepSeconds) {

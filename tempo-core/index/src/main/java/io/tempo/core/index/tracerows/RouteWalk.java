@@ -21,8 +21,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Divides the spans of a trace among the requests to its routes, and the time of each request among
- * the series of its route. It takes time by the number of spans, and allocates nothing for one. Not
+ * Walks the spans of a trace to compute what it adds to the {@link RouteSeries}. It assigns each
+ * span to the request through which work entered its service, and divides each request's time among
+ * the series of its route. For example, a request of 100 ms that waits 80 ms for a database adds 80
+ * ms to the route's {@code DATABASE} series and 20 ms to its {@code OWN_CODE} series.
+ *
+ * <p>A walk takes time linear in the number of spans, and allocates nothing per span. Not
  * thread-safe.
  */
 public final class RouteWalk {
@@ -30,14 +34,14 @@ public final class RouteWalk {
     private static final int NONE = -1;
     private static final int VISITING = -2;
 
-    /** Takes what one request to a route adds to one series. */
+    /** Receives what one request to a route adds to one series. */
     @FunctionalInterface
     public interface Visitor {
         /**
-         * Takes the calls and the time of the request.
+         * Receives the number of calls and the microseconds that a request adds to a series.
          *
-         * @param series the number of a {@link #key}
-         * @param second at which the request counts, in unix time
+         * @param series the number of the series, for {@link RouteWalk#key}
+         * @param second the Unix second at which the request is counted
          */
         void visit(int series, long second, long calls, long micros);
     }
@@ -47,18 +51,21 @@ public final class RouteWalk {
     private final Map<SeriesKey, Integer> numbers = new HashMap<>();
     private final Map<ErrorKey, String> groupIds = new HashMap<>();
 
-    /** Numbers the combinations of span types that were seen; each has its series. */
+    /**
+     * Numbers the combinations of span types seen so far, so that the series of each is looked up
+     * only once.
+     */
     private final HashIndex combinations = new HashIndex(0);
 
     private int[] seriesOfCombination = new int[16];
 
-    // By series, the sums of the current request.
+    // The sums of the current request, indexed by series.
     private long[] calls = new long[16];
     private long[] nanos = new long[16];
     private int[] touched = new int[16];
     private int touchedCount;
 
-    // The current trace. The arrays below are by the position of a span in it.
+    // The current trace. The arrays below are indexed by a span's position in the trace.
     private SpanRows chunk;
     private int first;
     private SpanType[] types = {};
@@ -66,42 +73,54 @@ public final class RouteWalk {
     private int[] parents = {};
     private long[] totals = {};
 
-    /** The span by which its request entered the service. */
+    /** For each span, the span through which its request entered the service. */
     private int[] entries = {};
 
-    /** The call that it belongs to, such as the query for which a connection is made; or none. */
+    /**
+     * For each span, the outgoing call that it belongs to, or {@code NONE}. For example, a span
+     * that opens a connection belongs to the query above it.
+     */
     private int[] owners = {};
 
-    /** The span of another service that answers it; or none. */
+    /** For each span, the span of another service that answers it, or {@code NONE}. */
     private int[] callees = {};
 
-    /** The next span of its request; the list begins with the entry. */
+    /**
+     * For each span, the next span of the same request. Each of these linked lists begins with the
+     * request's entry span.
+     */
     private int[] next = {};
 
-    /** The series that has its time, and the one that counts it as a call; or none. */
+    /**
+     * For each span, the series that gets its time, or {@code NONE}. {@code callsOf} has the series
+     * that counts the span as a call.
+     */
     private int[] seriesOf = {};
 
     private int[] callsOf = {};
     private int[] path = {};
     private int entry;
 
-    /** A walk through the traces of some rows. */
+    /** Creates a walk for traces of the given rows. */
     public RouteWalk(TraceRows traces) {
         this.traces = traces;
     }
 
-    /** The key of a series by its number. */
+    /** Returns the key of the series with the given number. */
     public SeriesKey key(int series) {
         return keys.get(series);
     }
 
-    /** The bucket of what a request adds to a series. */
+    /** Returns the histogram bucket of a request that adds the given calls and time to a series. */
     public int bucketOf(int series, long calls, long micros) {
         return RouteSeries.bucketOf(
                 keys.get(series).kind().sizeOf((double) calls, (double) micros));
     }
 
-    /** Visits the trace in a row, which has the spans from one row of a chunk to before another. */
+    /**
+     * Walks the trace in {@code row}, whose spans are the rows from {@code from} to before {@code
+     * to} in {@code spans}. Background traces are skipped.
+     */
     public void walk(int row, SpanRows spans, int from, int to, Visitor visitor) {
         if (traces.isBackground(row)) {
             return;
@@ -128,8 +147,9 @@ public final class RouteWalk {
     }
 
     /**
-     * While a series of time is visited: the row in the chunk of a span of the operation that took
-     * most of that time. It is the longest span of that operation.
+     * Returns the row of the span that best explains the current request's time in a series: the
+     * longest span of the operation that took most of that time. Call it only from the visitor,
+     * while that series is being visited.
      */
     public int slowestSpan(int series) {
         Map<String, Long> byOperation = new HashMap<>();
@@ -195,7 +215,10 @@ public final class RouteWalk {
         }
     }
 
-    /** Its parent has been assigned, unless parents form a cycle. */
+    /**
+     * Assigns a span to its request and its call. Its parent has already been assigned, unless the
+     * parent links form a cycle.
+     */
     private void assign(int span) {
         int parent = parents[span];
         boolean isEntry = parent == NONE || entries[parent] == VISITING || isEntry(span, parent);
@@ -216,12 +239,17 @@ public final class RouteWalk {
 
     private boolean isEntry(int span, int parent) {
         SpanType type = types[span];
-        // Frameworks often wrap the server span of a library in one of their own.
+        // Frameworks often wrap a library's server span in one of their own. The inner span is not
+        // a new request.
         boolean isWrapped = type.kind() == SpanKind.SERVER && !types[parent].isOutgoing();
         return (type.isEntry() && !isWrapped) || !type.service().equals(types[parent].service());
     }
 
-    /** An orphan without a kind may be any span, but one of these lies within a request. */
+    /**
+     * Returns whether an entry span names a route. An orphan without a kind may be a server span,
+     * so it does. An orphan that is an internal, client or producer span only lies within some
+     * request.
+     */
     private boolean isRoute(int span) {
         SpanType type = types[span];
         return type.isEntry() || parents[span] != NONE || type.kind() == SpanKind.UNSPECIFIED;
@@ -274,9 +302,9 @@ public final class RouteWalk {
     }
 
     /**
-     * Adds to a series of the current request, and returns its number.
+     * Adds calls and time to a series of the current request, and returns the number of the series.
      *
-     * @param other the span at the other end of a call or a queue; or none
+     * @param other the span at the other end of a call or a queue, or {@code NONE}
      */
     private int add(Kind kind, int span, int other, int moreCalls, long moreNanos) {
         long combination =
@@ -291,7 +319,8 @@ public final class RouteWalk {
             seriesOfCombination[number] = numberOf(describe(kind, span, other));
         }
         int series = seriesOfCombination[number];
-        // The calls count from one, so that zero marks a series without any.
+        // The calls are stored plus one, so that zero marks a series that this request has not
+        // touched.
         if (calls[series] == 0) {
             touched[touchedCount++] = series;
             calls[series] = 1;
@@ -343,7 +372,7 @@ public final class RouteWalk {
             Integer span = byId.get(SpanRows.shortId(error.spanId()));
             ErrorKey group = error.type().key();
             boolean fails = traces.outcome(row) == Outcome.FAILED;
-            // The other errors of a failed request mostly repeat its cause.
+            // In a failed request, count only the cause, since the other errors mostly repeat it.
             if (span == null
                     || (fails && !error.has(Verdict.Trait.CAUSE))
                     || group.equals(ErrorKey.WITHOUT_ROUTE)

@@ -36,29 +36,43 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Makes the {@link TableRows} of one table. A span costs a few look-ups in arrays; only traces with
- * errors are judged, and only their texts are read. For one thread.
+ * Builds the rows of one table of spans: the per-trace, per-error and per-span summaries that the
+ * diagnosis counts. A span costs only a few array look-ups. Outcomes are worked out, and texts are
+ * read, only for traces with errors. Not thread-safe.
  *
- * <p>{@link LoggedExceptions} are errors of their spans, and get no span rows. One whose span is
- * not in the table gets an error and an orphan, from which a join can give it to that span.
+ * <p>{@link LoggedExceptions} count as errors of the spans that logged them, and get no span rows.
+ * If that span is not in the table, the exception gets an error row and an orphan, so that a later
+ * join can attach it to the span.
  */
 final class RowBuilder {
-    /** A chunk ends with the trace in which it reaches so many spans. */
+    /**
+     * The target size of a chunk of span rows. A chunk ends with the trace in which it reaches this
+     * many spans.
+     */
     private static final int CHUNK_SPANS = 4096;
 
-    /** In an outage, the columns of all failed traces would take as much memory as the table. */
+    /**
+     * Traces with errors are classified in batches of this size. In an outage, the columns of all
+     * failed traces at once would take as much memory as the table.
+     */
     private static final int JUDGED_AT_A_TIME = 4096;
 
-    /** The offset of most spans only orders them, and fewer bits compress better. */
+    /**
+     * A mask that drops the low bits of a span's start offset. For most spans the offset only
+     * determines their order, and fewer bits compress better.
+     */
     private static final int COARSE_OFFSET = ~31;
 
-    /** Of more logged exceptions without their span, the latest ones of a trace get rows. */
+    /**
+     * Limits the logged exceptions of one trace that get rows although their span is missing. The
+     * latest ones are kept.
+     */
     private static final int MAX_LOGGED_ORPHANS = 200;
 
     private static final long SECOND = 1_000_000_000;
     private static final long MILLISECOND = 1_000_000;
 
-    /** Stands for the top span of a stored trace that has no spans. */
+    /** A placeholder for the top span of a stored trace that has no spans. */
     private static final SpanType NO_SPAN =
             new SpanType(
                     "",
@@ -83,7 +97,10 @@ final class RowBuilder {
     private final long[] durations;
     private final SpanTypes types;
 
-    /** For each span and the end, how many spans before it have a span row. */
+    /**
+     * For each span, the number of earlier spans that get a span row. A last element holds the
+     * total.
+     */
     private final int[] rowsBefore;
 
     private final SelfTimes selfTimes;
@@ -97,7 +114,10 @@ final class RowBuilder {
     private final TraceRows.Builder traces = new TraceRows.Builder();
     private final SpanRows.Builder spans = new SpanRows.Builder();
 
-    /** How many of {@link #withErrors} were judged, and the judge of their current batch. */
+    /**
+     * How many traces of {@link #withErrors} have been classified. {@code batch} classifies the
+     * current batch of them.
+     */
     private int judged;
 
     private Verdicts batch;
@@ -116,7 +136,7 @@ final class RowBuilder {
         for (int span = 0; span < table.spanCount(); span++) {
             rowsBefore[span + 1] = rowsBefore[span] + (isLogged.test(span) ? 0 : 1);
         }
-        // The numbers of the types are then the same in the rows.
+        // Register all span types first, so that they keep their numbers in the rows.
         types.all().forEach(traces::numberOf);
         selfTimes = new SelfTimes(table, types);
         background = new Background(table);
@@ -195,15 +215,19 @@ final class RowBuilder {
         }
     }
 
-    /** Roots come first, then orphans, and logged exceptions last. */
+    /**
+     * Ranks a span as a candidate for the top span, the best first: roots, orphans, other spans,
+     * and logged exceptions.
+     */
     private int rank(int span) {
         return !hasRow(span) ? 3 : parentIds[span] == 0 ? 0 : parents[span] < 0 ? 1 : 2;
     }
 
     /**
-     * The verdicts of a trace, whose outcome is kept for the other parts of an index.
+     * Returns the verdicts on a trace's errors, and records its outcome for the other parts of the
+     * index.
      *
-     * @param isOneRequest whether its only verdict is that of the whole trace
+     * @param isOneRequest whether a single verdict would apply to the whole trace
      */
     private List<Verdict> judge(int trace, boolean isOneRequest) {
         outcomes[trace] = Outcome.NO_ERRORS;
@@ -227,7 +251,10 @@ final class RowBuilder {
         return verdicts;
     }
 
-    /** The verdict that has a span among its tops; null if there is no error below these. */
+    /**
+     * Returns the verdict that has the given span among its top spans; null if there is no error at
+     * or below these.
+     */
     private static Verdict verdictOf(int top, List<Verdict> verdicts) {
         for (Verdict verdict : verdicts) {
             if (verdict.tops().contains(top)) {
@@ -276,7 +303,10 @@ final class RowBuilder {
         }
     }
 
-    /** For the trace that was judged last, which has so many errors already. */
+    /**
+     * Adds an error row and an orphan for each logged exception whose span is missing. The trace
+     * must be the one that was classified last, and has {@code errors} errors so far.
+     */
     private void addLoggedOrphans(int trace, int errors) {
         int from = firstSpan[trace];
         List<Integer> orphans =
@@ -367,7 +397,7 @@ final class RowBuilder {
         }
     }
 
-    /** Times that no census can have count at its first or last second. */
+    /** Returns the start of a span, clamped to the times that a count table can hold. */
     private long start(int span) {
         return Math.clamp(starts[span], 0, CountPlan.MAX_SECOND * SECOND);
     }

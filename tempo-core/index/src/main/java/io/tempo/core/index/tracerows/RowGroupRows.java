@@ -7,16 +7,22 @@ import java.io.IOException;
 import java.util.BitSet;
 import java.util.Set;
 
-/** The rows of one row group, or of one piece of the spans in memory. Thread-safe. */
+/**
+ * The rows (per-trace, per-error and per-span summaries) of one row group, or of one piece of the
+ * spans in memory. Span rows are divided into chunks, which are read on demand. Thread-safe.
+ */
 public interface RowGroupRows extends Weighed {
-    /** Takes the spans of one trace. */
+    /** Receives the span rows of one trace. */
     @FunctionalInterface
     interface SpanVisitor {
-        /** The trace in a row has the spans from one row of a chunk to before another. */
+        /**
+         * Receives the trace in row {@code trace}, whose spans are the rows from {@code from} to
+         * before {@code to} in {@code chunk}.
+         */
         void visit(int trace, SpanRows chunk, int from, int to);
     }
 
-    /** Takes the chunks that were asked for, in ascending order. */
+    /** Receives the requested chunks, in ascending order. */
     @FunctionalInterface
     interface ChunkVisitor {
         void visit(int number, SpanRows chunk);
@@ -24,18 +30,26 @@ public interface RowGroupRows extends Weighed {
 
     TraceRows traces();
 
-    /** The first trace of each chunk of spans, and then the number of traces. Do not change it. */
+    /**
+     * Returns the row of the first trace in each chunk of spans, followed by the number of traces.
+     * Callers must not modify the array.
+     */
     int[] chunkStarts();
 
     /**
-     * Reads some pages of some chunks.
+     * Reads the given pages of the given chunks, and passes each chunk to the visitor.
      *
      * @throws IOException if the index is missing or damaged
      */
     void read(BitSet chunks, Set<SpanRows.Page> pages, ReadGate gate, ChunkVisitor visitor)
             throws IOException;
 
-    /** Reads some pages of the spans of some traces, in their order; throws as {@link #read}. */
+    /**
+     * Reads the given pages for the wanted traces, and passes each trace's spans to the visitor, in
+     * the order of the rows.
+     *
+     * @throws IOException if the index is missing or damaged
+     */
     default void readSpans(
             BitSet wanted, Set<SpanRows.Page> pages, ReadGate gate, SpanVisitor visitor)
             throws IOException {

@@ -12,18 +12,23 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Adds up rows as a block's index stores them: each part of a trace counts by itself. */
+/**
+ * Adds up rows into the precomputed counts of traces, requests, errors and spans that a block's
+ * index stores. Each fragment of a split trace is counted separately.
+ */
 public final class RowSums {
     private RowSums() {}
 
-    /** The sums of some rows, for each second. */
+    /** Returns the counts of the given rows, in steps of one second. */
     public static CountTable of(TableRows group) {
         CountTable sums = new CountTable(CountPlan.ofAllTimes());
         add(group, sums);
         return sums;
     }
 
-    /** Adds what the plan of a census covers. */
+    /**
+     * Adds the counts of the given rows to a table, limited to the time and the kinds of its plan.
+     */
     static void add(TableRows group, CountTable countTable) {
         CountPlan plan = countTable.plan();
         TraceRows rows = group.traces();

@@ -14,53 +14,59 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Writes and opens the rows of a block, and their sums. Day files have none. The versions in the
- * names change with the rules for names, outcomes, calls and causes. Methods that read throw {@link
- * IOException} if the index is missing or damaged.
+ * The part of a block's index that holds the rows (per-trace, per-error and per-span summaries),
+ * their sums, and the route series. This class writes and reads it. Day files, which merge the
+ * indexes of many blocks, do not have this part.
+ *
+ * <p>The version numbers in the section names change whenever the rules for names, outcomes, calls
+ * or causes change. Methods that read throw {@link IOException} if the index is missing or damaged.
  */
 public final class RowsPart implements IndexPart {
-    /** A page for each row group. */
+    /** The section with the trace rows, in one page for each row group. */
     static final String ROWS = "rows.1";
 
-    /** A page for each row group with only its traces that have errors, for long ranges. */
+    /**
+     * The section with only the traces that have errors, in one page for each row group. It speeds
+     * up long time ranges.
+     */
     private static final String ERRORS = "error-rows.1";
 
-    /** One page for the block. */
+    /** The section with the {@link RowSums}, in one page for the whole block. */
     private static final String SUMS = "row-sums.2";
 
-    /** One page for the block. */
+    /** The section with the {@link RouteSeries}, in one page for the whole block. */
     private static final String ROUTES = "route-series.1";
 
     /** Creates the part; it has no state. */
     public RowsPart() {}
 
-    /** Whether the index of a block has this version of the part. */
+    /** Returns whether a block's index has the current version of this part. */
     public static boolean isIn(IndexFile index) {
         return index.pageCount(SUMS) > 0;
     }
 
-    /** The bytes that {@link #head} reads. */
+    /** Returns the number of bytes that {@link #head} reads for a row group. */
     public static int headBytes(IndexFile index, int rowGroup) {
         return index.pageBytes(ROWS, rowGroup);
     }
 
-    /** The traces of a row group, and where its spans are. */
+    /** Reads the trace rows of a row group, and the positions of its span rows. */
     public static StoredRows.Head head(IndexFile index, int rowGroup) throws IOException {
         return index.decode(
                 ROWS, rowGroup, page -> StoredRows.Head.read(new PageInput(page), index.size()));
     }
 
-    /** The traces of a row group that have errors. */
+    /** Reads the rows of only those traces of a row group that have errors. */
     public static TraceRows withErrors(IndexFile index, int rowGroup) throws IOException {
         return index.decode(ERRORS, rowGroup, page -> TraceRows.read(new PageInput(page)));
     }
 
-    /** The {@link RowSums} of the block, for each second. */
+    /** Reads the {@link RowSums} of the block, which have steps of one second. */
     public static CountTable sums(IndexFile index) throws IOException {
         return index.decode(SUMS, 0, CountTable::fromBytes);
     }
 
-    /** The series of the block's routes. */
+    /** Reads the time series of the block's routes. */
     public static RouteSeries routes(IndexFile index) throws IOException {
         return index.decode(ROUTES, 0, page -> RouteSeries.read(new PageInput(page)));
     }

@@ -10,8 +10,9 @@ import io.tempo.core.traceql.SpanKind;
 import java.util.function.IntPredicate;
 
 /**
- * Computes the time of each span in which no span runs that it waits for. It takes one sort of the
- * spans of each trace, and allocates nothing for a span. Not thread-safe.
+ * Computes the self time of spans: the part of a span's duration in which none of the spans that it
+ * waits for is running. It sorts the spans of each trace once, and allocates nothing per span. Not
+ * thread-safe.
  */
 final class SelfTimes {
     private static final int NONE = -1;
@@ -24,7 +25,7 @@ final class SelfTimes {
     private final IntSort byStart;
     private final IntPredicate isLogged;
 
-    /** The first span of the current trace, from which the arrays below count. */
+    /** The first span of the current trace. The arrays below are indexed relative to it. */
     private int first;
 
     private int[] order = {};
@@ -40,7 +41,7 @@ final class SelfTimes {
         byStart = new IntSort((a, b) -> Long.compare(starts[a], starts[b]));
     }
 
-    /** Begins the trace that has the spans from one row to before another. */
+    /** Prepares for the trace that has the spans from {@code from} to before {@code to}. */
     void begin(int from, int to) {
         int count = to - from;
         if (order.length < count) {
@@ -64,7 +65,10 @@ final class SelfTimes {
         }
     }
 
-    /** Some consumers' spans end before their work begins, so they last until that ends. */
+    /**
+     * Returns the duration of a span. Some consumer spans end before their work begins, so a
+     * consumer is extended to the end of its descendants in the same service.
+     */
     long totalNanos(int span) {
         long end = starts[span] + duration(span);
         int at = isConsumer(span) ? firstChild[span - first] : NONE;
@@ -84,8 +88,9 @@ final class SelfTimes {
     }
 
     /**
-     * The part of a span's total time in which none of its children runs. Filters and middleware
-     * often have no children, and the calls that they wait for are their later siblings.
+     * Returns the part of a span's total time in which none of its children runs. Filters and
+     * middleware often have no children, so for a childless span the calls among its later siblings
+     * are subtracted instead.
      */
     long selfNanos(int span, long total) {
         boolean ofSiblings = firstChild[span - first] == NONE && !types.of(span).isOutgoing();
@@ -102,7 +107,7 @@ final class SelfTimes {
             }
             long length = Math.min(total, duration(next));
             if (!haveOneService(next, span)) {
-                // The clock of another machine may be off.
+                // Another machine's clock may be off, so shift its span to lie within this one.
                 start = Math.clamp(start, 0, Math.max(0, total - length));
             }
             long end = Math.min(total, start + length);
@@ -112,7 +117,10 @@ final class SelfTimes {
         return total - covered;
     }
 
-    /** Without kinds, a call is a span in the middle of a service that only leads to another. */
+    /**
+     * Returns whether a span is an outgoing call. A span without a kind is one if its parent is in
+     * the same service, and its only child is a server span or in another service.
+     */
     private boolean isCall(int span) {
         int child = firstChild[span - first];
         return types.of(span).isOutgoing()

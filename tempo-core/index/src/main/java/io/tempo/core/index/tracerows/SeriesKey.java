@@ -9,15 +9,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Names one time series of a route. Fields that its kind does not use are "".
+ * Identifies one time series of a route; see {@link RouteSeries}. Fields that its kind does not use
+ * are "".
  *
- * @param service the full name
+ * @param service the full name of the service
  * @param route "" for spans whose server span is missing
- * @param peer the dependency that is called; of an error, the one whose call had it
+ * @param peer the dependency that is called; for an error, the dependency whose call had the error
  * @param otherService the callee, or the producer of a message
- * @param operation of the producer span, or of the span in which an error began
+ * @param operation the operation of the producer span, or of the span in which an error began
  * @param error the {@linkplain io.tempo.core.cause.ErrorKey#id id} of an error's group
- * @param adjustedCount how many requests each counted one stands for
+ * @param adjustedCount how many requests each counted request represents, because of sampling
  */
 public record SeriesKey(
         String service,
@@ -30,48 +31,60 @@ public record SeriesKey(
         Deployment deployment,
         double adjustedCount) {
 
-    /** What is counted, and which time of it. The order is part of the stored format. */
+    /**
+     * What a series counts, and which duration it measures. The order of the constants is part of
+     * the stored format.
+     */
     public enum Kind {
         /** The requests to the route, with their duration. */
         REQUESTS,
-        /** The same for a route that consumes messages. */
+        /** The messages that a consumer's route receives, with the duration of their processing. */
         MESSAGES,
-        /** The self time of the spans that are no calls. */
+        /**
+         * The time in the service's own code: the self time of the spans that are not part of a
+         * call.
+         */
         OWN_CODE,
         /** The time in calls to a database. */
         DATABASE,
-        /** The time in other calls that no span answers. */
+        /** The time in calls that no span answers, other than those to a database. */
         DEPENDENCY,
-        /** The time of calls that lies outside the spans of their callee. */
+        /** The time of calls to another service that lies outside the callee's spans. */
         NETWORK,
         /** The time in producer spans. */
         SENDING,
         /** The time between a producer span and the route's consumer span. */
         QUEUE,
-        /** The number of calls to a dependency, with their whole duration. */
+        /** The number of calls to a dependency, with their total duration. */
         CALLS,
-        /** The requests that an error made fail, with their duration. */
+        /** The requests that failed because of an error, with their duration. */
         FAILURES,
-        /** The requests with an error that was handled, or was a refusal. */
+        /**
+         * The requests with an error that did not fail them, such as a handled error or a refusal.
+         */
         OTHER_ERRORS;
 
-        /** Whether the series counts all requests to its route. */
+        /** Returns whether a series of this kind counts all requests to its route. */
         public boolean isTraffic() {
             return this == REQUESTS || this == MESSAGES;
         }
 
+        /** Returns whether a series of this kind counts requests with an error. */
         public boolean isError() {
             return this == FAILURES || this == OTHER_ERRORS;
         }
 
-        /** Whether the series has a histogram. */
+        /**
+         * Returns whether a series of this kind has a histogram. The other kinds use only bucket 0.
+         */
         public boolean hasBuckets() {
             return !isTraffic() && !isError();
         }
 
         /**
-         * What the histogram divides a request by, in microseconds. A number of calls is scaled, so
-         * that up to three are never too many.
+         * Returns the value, in microseconds, that determines a request's histogram bucket. For
+         * {@link #CALLS}, each call counts as 2 ms, so that up to three calls fall into the first
+         * bucket and are never too many.
          */
         public double sizeOf(double calls, double micros) {
             return this == CALLS ? 2000 * calls : hasBuckets() ? micros : 0;
@@ -80,42 +93,50 @@ public record SeriesKey(
 
     private static final List<Kind> KINDS = List.of(Kind.values());
 
-    /** The key of a kind that names nothing more. */
+    /** Returns a key with only a service, a route and a kind. */
     public static SeriesKey of(String service, String route, Kind kind) {
         return new SeriesKey(service, route, kind, "", "", "", "", Deployment.UNKNOWN, 1);
     }
 
-    /** A text that differs for all pooled keys, and is the same in every process. */
+    /**
+     * Returns a text that is unique for each {@link #pooled} key, and is the same in every process.
+     */
     public String text() {
         return Stream.of(service, kind.name(), peer, otherService, operation, error, route)
                 .map(part -> part.length() + ":" + part)
                 .collect(Collectors.joining());
     }
 
-    /** The key that the series of all deployments and sampling rates share. */
+    /**
+     * Returns this key without its deployment and sampling weight. The series that differ only in
+     * these share one pooled key.
+     */
     public SeriesKey pooled() {
         return new SeriesKey(
                 service, route, kind, peer, otherService, operation, error, Deployment.UNKNOWN, 1);
     }
 
-    /** The pooled key with another kind. */
+    /** Returns the {@link #pooled} key with another kind. */
     public SeriesKey as(Kind other) {
         return new SeriesKey(
                 service, route, other, peer, otherService, operation, error, Deployment.UNKNOWN, 1);
     }
 
-    /** The key that the series of all routes share too. */
+    /**
+     * Returns the {@link #pooled} key without a route, which the matching series of all routes
+     * share.
+     */
     public SeriesKey ofAllRoutes() {
         return in("");
     }
 
-    /** The pooled key for another route. */
+    /** Returns the {@link #pooled} key with another route. */
     public SeriesKey in(String other) {
         return new SeriesKey(
                 service, other, kind, peer, otherService, operation, error, Deployment.UNKNOWN, 1);
     }
 
-    /** The key for requests that each stand for so many times as many. */
+    /** Returns this key with its sampling weight multiplied by {@code weight}. */
     SeriesKey times(double weight) {
         return new SeriesKey(
                 service,
@@ -129,7 +150,7 @@ public record SeriesKey(
                 weight * adjustedCount);
     }
 
-    /** Writes the key. */
+    /** Writes this key in the form that {@link #read} reads. */
     public void write(PageOutput out) {
         out.writeByte(kind.ordinal());
         Stream.of(
@@ -148,7 +169,7 @@ public record SeriesKey(
     /**
      * Reads what {@link #write} wrote.
      *
-     * @throws IOException if the page has no key
+     * @throws IOException if the input is not a valid key
      */
     public static SeriesKey read(PageInput in) throws IOException {
         Kind kind = KINDS.get(in.readVarint(KINDS.size() - 1));

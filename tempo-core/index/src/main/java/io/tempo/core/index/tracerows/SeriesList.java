@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Collects series, and adds them up whenever they take too much memory. Not thread-safe. */
+/**
+ * Collects {@link RouteSeries}, and merges them into their sum whenever they take too much memory.
+ * Not thread-safe.
+ */
 public final class SeriesList {
 
     private static final int CELL_BYTES = 13;
@@ -14,17 +17,21 @@ public final class SeriesList {
     private final List<RouteSeries> all = new ArrayList<>();
     private long bytes;
 
-    /** An empty list, whose sum has steps of a length and at most so many cells. */
+    /**
+     * Creates an empty list whose sum has steps of {@code stepSeconds} and is limited to {@code
+     * maxCells} cells.
+     */
     public SeriesList(int stepSeconds, int maxCells) {
         this.stepSeconds = stepSeconds;
         this.maxCells = maxCells;
     }
 
+    /** Returns the length of a step of the sum, in seconds. */
     public int stepSeconds() {
         return stepSeconds;
     }
 
-    /** Adds series whose step divides that of this list. */
+    /** Adds series to the list. This list's step must be a multiple of theirs. */
     public void add(RouteSeries series) {
         all.add(series);
         bytes += series.memoryBytes();
@@ -33,12 +40,15 @@ public final class SeriesList {
         }
     }
 
-    /** Series that add up to all that were added. Their steps may be shorter than this list's. */
+    /**
+     * Returns series whose sum equals that of all added series. Their steps may be shorter than
+     * this list's.
+     */
     public List<RouteSeries> terms() {
         return Collections.unmodifiableList(all);
     }
 
-    /** Replaces the terms by their sum, and returns that. */
+    /** Replaces the collected series by their sum, and returns the sum. */
     public RouteSeries sum() {
         if (all.size() != 1
                 || all.getFirst().stepSeconds() != stepSeconds
@@ -51,7 +61,7 @@ public final class SeriesList {
         return all.getFirst();
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return bytes;
     }

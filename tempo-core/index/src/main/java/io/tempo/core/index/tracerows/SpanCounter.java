@@ -7,8 +7,9 @@ import io.tempo.core.counts.Stratum;
 import io.tempo.core.counts.Tally;
 
 /**
- * Counts the spans of one {@link RowGroupRows} by operation into a census. Spans are first added up
- * by type and second in a small table, since a tally costs several times as much. For one thread.
+ * Counts the spans of one {@link RowGroupRows} by operation into a {@link CountTable}. Spans are
+ * first added up by type and time step in a small hash table, since updating a tally costs several
+ * times as much. Call {@link #flush()} at the end. Not thread-safe.
  */
 public final class SpanCounter {
     private static final int SLOTS = 1 << 14;
@@ -19,7 +20,8 @@ public final class SpanCounter {
     private final double weight;
     private final Tally[] tallies;
 
-    // Each slot has a type, a second of a step, and the count of its spans.
+    // The hash table. Each slot has a span type, a step, the earliest second in that step, and a
+    // count of spans.
     private final int[] types = new int[SLOTS];
     private final long[] steps = new long[SLOTS];
     private final long[] seconds = new long[SLOTS];
@@ -28,7 +30,7 @@ public final class SpanCounter {
     private long lastSecond = -1;
     private long lastStep;
 
-    /** A counter of spans that each stand for so many stored ones. */
+    /** Creates a counter in which each counted span represents {@code weight} stored spans. */
     public SpanCounter(CountTable countTable, TraceRows rows, double weight) {
         this.countTable = countTable;
         this.plan = countTable.plan();
@@ -37,7 +39,10 @@ public final class SpanCounter {
         this.tallies = new Tally[rows.spanTypeCount()];
     }
 
-    /** Counts a span of a type by the second of its start, and the bucket of its duration. */
+    /**
+     * Counts one span, given its type number, its start in Unix seconds, and its bucket of {@link
+     * Durations}.
+     */
     public void add(int type, long startSecond, int duration) {
         long second = TraceRows.countedSecond(startSecond, Durations.nanosOf(duration));
         if (!plan.covers(second)) {
@@ -58,7 +63,7 @@ public final class SpanCounter {
         counts[slot]++;
     }
 
-    /** Adds all that was counted to the census. */
+    /** Adds all pending counts to the count table. */
     public void flush() {
         for (int slot = 0; slot < SLOTS; slot++) {
             flush(slot);
@@ -82,7 +87,8 @@ public final class SpanCounter {
         return new Stratum(
                 type.isEntry() ? Stratum.Kind.ENTRY : Stratum.Kind.INNER,
                 type.service(),
-                // Each statement is an operation, and a service can have thousands.
+                // Count all database calls under one name. Each statement is an operation, and a
+                // service can have thousands.
                 type.isDatabase() && !type.isEntry() ? Stratum.DATABASES : type.operation(),
                 switch (type.outcome()) {
                     case OK -> Outcome.NO_ERRORS;

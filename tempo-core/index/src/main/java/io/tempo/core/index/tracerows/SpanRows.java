@@ -9,47 +9,67 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A row for each span of some consecutive traces. The spans of a row group are divided into such
- * chunks, and the columns of a chunk into three pages, so that a question reads only what it needs.
- * A span is named by its row in the chunk. Immutable.
+ * A chunk of span rows: a few numbers for each span of some consecutive traces. The spans of a row
+ * group are divided into such chunks, and the columns of a chunk into three pages, so that a query
+ * reads only what it needs. A span is identified by its row in the chunk. Immutable.
  *
- * @param counts the page {@link Page#COUNTS}; null if it was not asked for, as are the others
+ * @param counts the page {@link Page#COUNTS}. Like the other two pages, it is null if it was not
+ *     requested
  */
 public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns trees) {
-    /** The number of the span's {@link SpanType}. */
+    /** The column with the number of the span's {@link SpanType}. */
     static final int TYPE = 0;
 
-    /** The seconds from the start of its trace's top span to its own; may be negative. */
+    /**
+     * The column with the seconds from the start of the trace's top span to the span's start; may
+     * be negative.
+     */
     static final int SECOND = 1;
 
-    /** A bucket of {@link Durations}. */
+    /** The column with the span's duration, as a bucket of {@link Durations}. */
     static final int DURATION = 2;
 
-    /** The only column of {@link Page#IDS}. */
+    /**
+     * The column with the span's {@link #shortId}, which is the only column of {@link Page#IDS}.
+     */
     static final int ID = 0;
 
-    /** The distance to the row of the parent; 0 without one. */
+    /**
+     * The column with the parent's row minus the span's own row; 0 if the span has no parent in its
+     * fragment.
+     */
     static final int PARENT = 0;
 
-    /** The bucket of the self time plus one; 0 if that is the duration. */
+    /**
+     * The column with the bucket of the span's self time plus one; 0 if the self time equals the
+     * total time.
+     */
     static final int SELF = 1;
 
-    /** The bucket of the time from the first start in its trace to its own. */
+    /**
+     * The column with the bucket of the time from the trace's earliest start to the span's start.
+     */
     static final int OFFSET = 2;
 
-    /** The bucket of the time until the work of a consumer ends; 0 if that is its duration. */
+    /**
+     * The column with the bucket of the time until a consumer's work ends; 0 if that equals the
+     * span's duration.
+     */
     static final int WORK = 3;
 
-    /** Of the first span of a trace, the microseconds of the trace's first start in its second. */
+    /**
+     * The column with the microseconds within the second of the trace's earliest start. It is set
+     * only in the trace's first row.
+     */
     static final int MICROS = 4;
 
-    /** The pages of a chunk. */
+    /** The groups of columns in a chunk, each of which is stored as a page of its own. */
     public enum Page {
-        /** What counts need: type, second and duration. */
+        /** The columns for counting spans: type, second and duration. */
         COUNTS(3),
-        /** What orphans need to find their parents. */
+        /** The short span ids, by which orphans in other fragments find their parents. */
         IDS(1),
-        /** What only call trees need. */
+        /** The columns for building call trees: parents, self times and start offsets. */
         TREES(5);
 
         final int columns;
@@ -59,7 +79,10 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
         }
     }
 
-    /** A span id in 32 bits, which tells the spans of one trace apart; 0 only for 0. */
+    /**
+     * Folds a span id into 32 bits, which is enough to tell the spans of one trace apart. Only the
+     * id 0 gives 0.
+     */
     public static int shortId(long spanId) {
         int folded = (int) (spanId ^ spanId >>> Integer.SIZE);
         return folded == 0 && spanId != 0 ? 1 : folded;
@@ -78,55 +101,67 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
         };
     }
 
-    /** The number of the span's {@link SpanType}. */
+    /** Returns the number of the span's {@link SpanType}. */
     public int type(int span) {
         return counts.getInt(TYPE, span);
     }
 
-    /** The seconds from the start of the top span of its trace to the span's own start. */
+    /** Returns the seconds from the start of the trace's top span to the start of this span. */
     public int second(int span) {
         return counts.getInt(SECOND, span);
     }
 
-    /** The bucket of the span's duration. */
+    /** Returns the span's duration, as a bucket of {@link Durations}. */
     public int duration(int span) {
         return counts.getInt(DURATION, span);
     }
 
-    /** The {@link #shortId} of a span. */
+    /** Returns the {@link #shortId} of a span. */
     public int id(int span) {
         return ids.getInt(ID, span);
     }
 
-    /** The row of the parent; -1 if the span has none in its part. */
+    /**
+     * Returns the row of the span's parent; -1 if the parent is not in the same fragment of the
+     * trace.
+     */
     public int parent(int span) {
         int distance = trees.getInt(PARENT, span);
         return distance == 0 ? -1 : span + distance;
     }
 
-    /** The duration; some consumers end before their work begins, and last until that ends. */
+    /**
+     * Returns the span's duration. A consumer span that ends before its work does is extended to
+     * the end of that work.
+     */
     public long totalNanos(int span) {
         int work = trees.getInt(WORK, span);
         return Durations.nanosOf(work == 0 ? duration(span) : work);
     }
 
-    /** The part of {@link #totalNanos} in which no span runs that this one waits for. */
+    /**
+     * Returns the span's self time: the part of {@link #totalNanos} in which none of the spans that
+     * it waits for is running.
+     */
     public long selfNanos(int span) {
         int self = trees.getInt(SELF, span);
         return self == 0 ? totalNanos(span) : Durations.nanosOf(self - 1);
     }
 
-    /** The time from the first start in the span's part to its own start. */
+    /** Returns the time from the earliest start in the span's fragment to the span's own start. */
     public long offsetNanos(int span) {
         return Durations.nanosOf(trees.getInt(OFFSET, span));
     }
 
-    /** The nanoseconds that the first start of a part lies in its second, by its first span. */
+    /**
+     * Returns the nanoseconds within the second at which a fragment begins, to the microsecond.
+     * {@code firstSpan} is the fragment's first row.
+     */
     public long nanosInSecond(int firstSpan) {
         return 1000 * trees.get(MICROS, firstSpan);
     }
 
-    /** Heap bytes, about. */
+    /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return Stream.of(counts, ids, trees)
                 .filter(Objects::nonNull)
@@ -147,25 +182,28 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
                 PackedColumns.read(in, Page.TREES.columns));
     }
 
-    /** Collects spans. Not thread-safe. */
+    /** Builds a chunk of span rows. Not thread-safe. */
     public static final class Builder {
         final PackedColumns.Builder counts = new PackedColumns.Builder(Page.COUNTS.columns);
         final PackedColumns.Builder ids = new PackedColumns.Builder(Page.IDS.columns);
         final PackedColumns.Builder trees = new PackedColumns.Builder(Page.TREES.columns);
 
-        /** Adds a span of other rows, with the number that its type has here. */
+        /**
+         * Appends a copy of a span from other rows. {@code type} is the number that its span type
+         * has in the new rows.
+         */
         public void copy(SpanRows rows, int span, int type) {
             counts.addRow(rows.counts, span).set(TYPE, type);
             ids.addRow(rows.ids, span);
             trees.addRow(rows.trees, span);
         }
 
-        /** Heap bytes, about. */
+        /** Returns the approximate heap size in bytes. */
         public long memoryBytes() {
             return counts.memoryBytes() + ids.memoryBytes() + trees.memoryBytes();
         }
 
-        /** The rows so far; the builder is empty afterwards. */
+        /** Returns the rows added so far, and empties this builder. */
         public SpanRows build() {
             return new SpanRows(counts.build(), ids.build(), trees.build());
         }

@@ -28,7 +28,10 @@ import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Stream;
 
-/** Numbers the {@link SpanType}s of the spans of a table. A span costs one look-up of a hash. */
+/**
+ * Finds the {@link SpanType} of each span of a table, and numbers the distinct types. A span costs
+ * one hash look-up.
+ */
 final class SpanTypes {
     private static final List<SpanKind> KINDS = List.of(SpanKind.values());
 
@@ -89,7 +92,7 @@ final class SpanTypes {
         }
     }
 
-    /** The distinct types, by their numbers. */
+    /** Returns the distinct types, indexed by their numbers. */
     List<SpanType> all() {
         return types;
     }
@@ -102,7 +105,10 @@ final class SpanTypes {
         return types.get(numbers[span]);
     }
 
-    /** A hash of all that {@link #describe} reads. */
+    /**
+     * Returns a hash of all properties that {@link #describe} reads, so that equal types are found
+     * without creating them.
+     */
     private long hashOf(int span) {
         SpanKind kind = kindOf(span);
         boolean isOutgoing = kind == SpanKind.CLIENT || kind == SpanKind.PRODUCER;
@@ -157,7 +163,7 @@ final class SpanTypes {
                 adjustedCount(span));
     }
 
-    /** Kinds that OTLP does not know count as unspecified. */
+    /** Returns the kind of a span. Kinds that OTLP does not define count as unspecified. */
     private SpanKind kindOf(int span) {
         return KINDS.get(kinds[span] < 0 || kinds[span] >= KINDS.size() ? 0 : (int) kinds[span]);
     }

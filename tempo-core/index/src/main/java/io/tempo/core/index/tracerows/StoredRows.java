@@ -20,12 +20,21 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The rows of a row group in an index. Those of its traces are in memory. Immutable. */
+/**
+ * The rows of one row group, read from a block's index. The trace rows are held in memory, and the
+ * span rows are read on demand. Immutable.
+ */
 public final class StoredRows implements RowGroupRows {
-    /** A bucket sends about this much in the time that one more read takes. */
+    /**
+     * Reads from object storage are merged across gaps up to this size. Transferring that much
+     * takes about as long as one more request.
+     */
     private static final int BYTES_WORTH_A_READ = 512 << 10;
 
-    /** Reading past other pages in a local file costs no more than a read of its own. */
+    /**
+     * Reads from a local file are merged across gaps up to this size, which cost no more than a
+     * separate read.
+     */
     private static final int BYTES_WORTH_A_LOCAL_READ = 16 << 10;
 
     private static final int PAGE_BYTES = 40;
@@ -34,7 +43,10 @@ public final class StoredRows implements RowGroupRows {
     private final IndexFile index;
     private final boolean isRemote;
 
-    /** The page of a row group: its traces, and where its chunks of spans are. Immutable. */
+    /**
+     * The content of a row group's main page: its trace rows, and the positions of its chunks of
+     * span rows. Immutable.
+     */
     public static final class Head implements Weighed {
         private final TraceRows traces;
         private final int[] chunkStarts;
@@ -76,14 +88,20 @@ public final class StoredRows implements RowGroupRows {
         }
     }
 
-    /** The rows with a head that was read from an index, in a bucket or not. */
+    /**
+     * Creates the rows for a head that was read from {@code index}. {@code isRemote} tells whether
+     * the index is in object storage.
+     */
     public StoredRows(Head head, IndexFile index, boolean isRemote) {
         this.head = head;
         this.index = index;
         this.isRemote = isRemote;
     }
 
-    /** Writes the chunks of some rows, each kind of page in one run; returns their head. */
+    /**
+     * Writes the chunks of span rows, with all pages of one kind next to each other, and returns
+     * the serialized {@link Head}.
+     */
     static byte[] write(TableRows rows, IndexWriter out) throws IOException {
         PageOutput head = new PageOutput();
         rows.traces().write(head);
@@ -150,7 +168,10 @@ public final class StoredRows implements RowGroupRows {
         }
     }
 
-    /** Reads pages that ascend in the file; those from a bucket stay in the cache of indexes. */
+    /**
+     * Fetches pages, which must be in file order, and merges nearby ones into one read. Pages from
+     * object storage are kept in the index cache.
+     */
     private Map<IndexPage, StoredPage> fetch(List<IndexPage> pages, ReadGate gate)
             throws IOException {
         Map<IndexPage, StoredPage> fetched = new ConcurrentHashMap<>();

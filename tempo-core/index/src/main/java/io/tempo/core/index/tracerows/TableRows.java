@@ -15,9 +15,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The rows of a table, in memory. Each span is named and each trace judged here, once. */
+/**
+ * The rows (per-trace, per-error and per-span summaries) of a table of spans, held in memory. The
+ * name of each span and the outcome of each trace are computed once, when these rows are built.
+ */
 public final class TableRows implements RowGroupRows {
-    /** The columns that are usually read. */
+    /** The columns that building the rows reads for all traces. Traces with errors need more. */
     public static final List<TableColumn> COLUMNS =
             Stream.<List<? extends TableColumn>>of(
                             List.of(
@@ -47,7 +50,7 @@ public final class TableRows implements RowGroupRows {
     }
 
     /**
-     * Makes the rows of a table, in its order.
+     * Builds the rows of a table, in the order of its traces.
      *
      * @throws UncheckedIOException if a block cannot be read
      */
@@ -56,7 +59,10 @@ public final class TableRows implements RowGroupRows {
         return new RowBuilder(table).make();
     }
 
-    /** The rows of a piece of the spans in memory, which are kept with it. */
+    /**
+     * Returns the rows of a piece of the spans in memory. They are built on first use, and then
+     * cached with the piece.
+     */
     public static TableRows of(LivePiece piece) {
         TableRows rows = keptWith(piece).orElse(null);
         if (rows == null) {
@@ -66,7 +72,7 @@ public final class TableRows implements RowGroupRows {
         return rows;
     }
 
-    /** The rows of a piece, if they have been made. */
+    /** Returns the cached rows of a piece; empty if they have not been built yet. */
     public static Optional<TableRows> keptWith(LivePiece piece) {
         return Optional.ofNullable(piece.kept(TableRows.class, TableRows.class));
     }

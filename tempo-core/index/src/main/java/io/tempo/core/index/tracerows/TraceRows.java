@@ -16,19 +16,27 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * A row for each trace of a table, with its errors and its orphans. Where a trace is split, the row
- * describes the part that the table has. Times are unix seconds. Immutable.
+ * One summary row for each trace of a table, with the trace's errors and its orphans (spans whose
+ * parent is missing). For a split trace, the row describes only the fragment that is in this table.
+ * A row's <em>top span</em> is its root, or else its earliest orphan. Times are Unix seconds.
+ * Immutable.
  */
 public final class TraceRows implements Weighed {
     private static final int HASH = 0;
     private static final int SECOND = 1;
 
-    /** The seconds from the first start to that of the top span, and from that to the last end. */
+    /**
+     * The column with the seconds from the trace's earliest start to the start of its top span.
+     * {@code AFTER} has the seconds from there to the latest end.
+     */
     private static final int BEFORE = 2;
 
     private static final int AFTER = 3;
 
-    /** The seconds from the start of the top span to the time at which it counts. */
+    /**
+     * The column with the seconds from the start of the top span to the time at which it is
+     * counted.
+     */
     private static final int LAG = 4;
 
     private static final int BIN = 5;
@@ -43,7 +51,8 @@ public final class TraceRows implements Weighed {
     private static final int HAS_ERRORS = 16;
     private static final int HAS_BOUNDARY_SPANS = 32;
 
-    // The columns of errors and of joints. Both begin with the row of their trace.
+    // The columns of the tables of errors and of boundary spans. Both begin with the row of their
+    // trace.
     private static final int TRACE = 0;
     private static final int SPAN_TYPE = 1;
     private static final int ID = 2;
@@ -62,10 +71,13 @@ public final class TraceRows implements Weighed {
 
     private static final long SECOND_NANOS = 1_000_000_000;
 
-    /** A longer span counts when it ends, since nobody knows of it before. */
+    /**
+     * A span that lasts longer than this is counted at its end rather than its start, since it is
+     * not reported before it ends.
+     */
     private static final long LONG_NANOS = 60 * SECOND_NANOS;
 
-    /** So many leading bits of a hash are those of the trace id. */
+    /** This many leading bits of a trace's hash are copied from its id; see {@link #hashOf}. */
     private static final int SORTED_BITS = 16;
 
     private static final List<Outcome> OUTCOMES = List.of(Outcome.values());
@@ -88,106 +100,144 @@ public final class TraceRows implements Weighed {
     }
 
     /**
-     * The hash by which the parts of a trace meet. It begins with the first bits of the id, which
-     * cost next to nothing in a block that is sorted by id.
+     * Returns the hash of a trace id, by which the fragments of a split trace are matched. The hash
+     * begins with the first bits of the id, which take almost no space in a block that is sorted by
+     * id.
      */
     public static long hashOf(TraceId id) {
         long leading = id.high() != 0 ? id.high() : id.low();
         return (leading & ~(-1L >>> SORTED_BITS)) | TraceOrder.hashOf(id) >>> SORTED_BITS;
     }
 
-    /** The bits of a hash that are random whatever the ids are, as a number from 0 to 1. */
+    /**
+     * Returns a number from 0 to 1 from those bits of a trace's hash that are random even if trace
+     * ids are not.
+     */
     public static double randomShareOf(long hash) {
         return shareOf(hash << SORTED_BITS);
     }
 
-    /** A hash as a number from 0 to 1; if ids are random, it ascends with the rows of a block. */
+    /**
+     * Returns a trace's hash as a number from 0 to 1. If trace ids are random, this number grows
+     * with the rows of a block.
+     */
     public static double shareOf(long hash) {
         return 0x1p-53 * (double) (hash >>> 11);
     }
 
-    /** The second at which a span counts, from that of its start. */
+    /**
+     * Returns the Unix second at which a span is counted: its start, or its end if it lasts more
+     * than a minute.
+     */
     public static long countedSecond(long startSecond, long durationNanos) {
         return startSecond + (durationNanos > LONG_NANOS ? durationNanos / SECOND_NANOS : 0);
     }
 
+    /** Returns the number of rows, one for each trace or fragment. */
     public int size() {
         return traces.rows();
     }
 
-    /** See {@link #hashOf}. */
+    /** Returns the {@linkplain #hashOf hash} of the trace's id. */
     public long hash(int row) {
         return traces.get(HASH, row);
     }
 
-    /** When the top span started: the root, or else the first span whose parent is missing. */
+    /**
+     * Returns the Unix second at which the top span started. That is the root, or else the earliest
+     * span whose parent is missing.
+     */
     public long second(int row) {
         return traces.get(SECOND, row);
     }
 
-    /** When the top span {@linkplain #countedSecond(long, long) counts}. */
+    /**
+     * Returns the Unix second at which the top span {@linkplain #countedSecond(long, long) is
+     * counted}.
+     */
     public long countedSecond(int row) {
         return second(row) + traces.get(LAG, row);
     }
 
-    /** Whether the time from the first start to the last end reaches into a range. */
+    /**
+     * Returns whether the trace, from its earliest start to its latest end, overlaps a time range.
+     */
     public boolean overlaps(int row, long startSecond, long endSecond) {
         long second = second(row);
         return (second <= endSecond || second - traces.get(BEFORE, row) <= endSecond)
                 && (second >= startSecond || second + traces.get(AFTER, row) >= startSecond);
     }
 
-    /** The duration of the top span, as a {@linkplain CountCells#binOf bin}. */
+    /** Returns the duration of the top span, as a {@linkplain CountCells#binOf bin}. */
     public int bin(int row) {
         return traces.getInt(BIN, row);
     }
 
-    /** The number of the {@linkplain #spanType type} of the top span. */
+    /** Returns the number of the top span's {@linkplain #spanType type}. */
     public int top(int row) {
         return traces.getInt(TOP, row);
     }
 
-    /** The route or operation below a top span whose name is only an HTTP method; or null. */
+    /**
+     * Returns the route or operation that names the request when the top span is named only by an
+     * HTTP method, such as "GET"; otherwise null.
+     */
     public SpanType name(int row) {
         int name = traces.getInt(NAME, row);
         return name == 0 ? null : spanType(name - 1);
     }
 
-    /** The outcome of the spans below the top span, if the trace is a request. */
+    /**
+     * Returns the outcome of the top span and its descendants, assuming that the trace is a request
+     * and not background work.
+     */
     public Outcome outcome(int row) {
         return OUTCOMES.get(traces.getInt(FLAGS, row) & OUTCOME);
     }
 
-    /** Whether the spans are {@link io.tempo.core.cause.Background}, unless there are others. */
+    /**
+     * Returns whether the spans of this row are background work ({@link
+     * io.tempo.core.cause.Background}). Other fragments of the trace can change that.
+     */
     public boolean isBackground(int row) {
         return (traces.getInt(FLAGS, row) & BACKGROUND) != 0;
     }
 
+    /** Returns whether the trace has any {@link #errors(int) errors}. */
     public boolean hasErrors(int row) {
         return (traces.getInt(FLAGS, row) & HAS_ERRORS) != 0;
     }
 
-    /** Whether it has {@link #boundarySpans}. In the rows of a table, all of these are orphans. */
+    /**
+     * Returns whether the trace has {@link #boundarySpans(int) boundary spans}. In rows that were
+     * built from a table, all of these are orphans.
+     */
     public boolean hasBoundarySpans(int row) {
         return (traces.getInt(FLAGS, row) & HAS_BOUNDARY_SPANS) != 0;
     }
 
-    /** Whether it has nothing but logged exceptions, whose spans are elsewhere or nowhere. */
+    /**
+     * Returns whether the row has only logged exceptions, whose spans are in another fragment or
+     * were never stored.
+     */
     public boolean isOnlyLogged(int row) {
         return spanCount(row) == 0 && spanType(top(row)).isLoggedException();
     }
 
-    /** The spans, without those that carry logged exceptions. */
+    /** Returns the number of the trace's spans, without those that only carry logged exceptions. */
     public int spanCount(int row) {
         return traces.getInt(SPANS, row);
     }
 
-    /** The errors of a trace. Only that below the top span is marked as the cause. */
+    /**
+     * Returns the errors of a trace. Only an error at or below the top span can be marked as the
+     * cause.
+     */
     public List<ErrorRow> errors(int row) {
         return hasErrors(row) ? rowsOf(errors, row, this::error) : List.of();
     }
 
-    /** The spans of a trace at which its other parts may begin or end. */
+    /** Returns the spans at which this fragment of a trace may connect to other fragments. */
     public List<BoundarySpan> boundarySpans(int row) {
         return hasBoundarySpans(row) ? rowsOf(boundarySpans, row, this::boundarySpan) : List.of();
     }
@@ -229,16 +279,19 @@ public final class TraceRows implements Weighed {
                 boundarySpans.getInt(CAUSE, row));
     }
 
+    /** Returns the number of distinct span types. */
     public int spanTypeCount() {
         return dictionary.spanTypeCount();
     }
 
-    /** A span type by the number that it has in these rows and their {@link SpanRows}. */
+    /**
+     * Returns the span type that has the given number in these rows and in their {@link SpanRows}.
+     */
     public SpanType spanType(int number) {
         return dictionary.spanType(number);
     }
 
-    /** The rows of the traces that have errors. */
+    /** Returns a copy with only the traces that have errors. */
     public TraceRows withErrors() {
         Builder some = new Builder();
         IntStream.range(0, size()).filter(this::hasErrors).forEach(row -> some.copy(this, row));
@@ -264,7 +317,7 @@ public final class TraceRows implements Weighed {
     /**
      * Reads what {@link #write} wrote.
      *
-     * @throws IOException if the page has no rows
+     * @throws IOException if the input does not hold valid rows
      */
     public static TraceRows read(PageInput in) throws IOException {
         return new TraceRows(
@@ -274,7 +327,10 @@ public final class TraceRows implements Weighed {
                 PackedColumns.read(in, BOUNDARY_SPAN_COLUMNS));
     }
 
-    /** Collects traces, each before its errors and joints. Not thread-safe. */
+    /**
+     * Builds trace rows. Add each trace first, and then its errors and boundary spans. Not
+     * thread-safe.
+     */
     public static final class Builder {
         private final Dictionary.Builder dictionary = new Dictionary.Builder();
         private final PackedColumns.Builder traces = new PackedColumns.Builder(COLUMNS);
@@ -283,12 +339,15 @@ public final class TraceRows implements Weighed {
                 new PackedColumns.Builder(BOUNDARY_SPAN_COLUMNS);
         private int flags;
 
-        /** The number of a span type in these rows. */
+        /** Returns the number of a span type in the new rows, and adds the type if it is new. */
         public int numberOf(SpanType type) {
             return dictionary.spanType(type);
         }
 
-        /** Begins a trace; {@code name} is the number of a span type, or -1. */
+        /**
+         * Begins the row of a trace. {@code top} and {@code name} are numbers of span types, and
+         * {@code name} may be -1.
+         */
         void add(TraceId id, int top, int name, int spans, Outcome outcome, boolean isBackground) {
             flags = outcome.ordinal() | (isBackground ? BACKGROUND : 0);
             traces.addRow()
@@ -299,7 +358,10 @@ public final class TraceRows implements Weighed {
                     .set(FLAGS, flags);
         }
 
-        /** Sets the times of the last trace: those of its top span, and of all its spans. */
+        /**
+         * Sets the times of the trace that was added last: the start and duration of its top span,
+         * and the first and last second of all its spans.
+         */
         void setTimes(long second, long durationNanos, long firstSecond, long lastSecond) {
             traces.set(SECOND, second)
                     .set(BEFORE, second - firstSecond)
@@ -308,7 +370,7 @@ public final class TraceRows implements Weighed {
                     .set(BIN, CountCells.binOf(durationNanos));
         }
 
-        /** Adds a trace of other rows, with its errors and joints. */
+        /** Appends a copy of a trace from other rows, with its errors and boundary spans. */
         public void copy(TraceRows rows, int row) {
             copyWithoutErrors(rows, row);
             for (ErrorRow error : rows.errors(row)) {
@@ -316,7 +378,10 @@ public final class TraceRows implements Weighed {
             }
         }
 
-        /** Adds a trace of other rows with its joints, as if it had no errors. */
+        /**
+         * Appends a copy of a trace from other rows, with its boundary spans but without its
+         * errors.
+         */
         public void copyWithoutErrors(TraceRows rows, int row) {
             SpanType name = rows.name(row);
             flags = rows.traces.getInt(FLAGS, row) & ~HAS_ERRORS;
@@ -345,7 +410,7 @@ public final class TraceRows implements Weighed {
                     .set(ADJUSTED_COUNT, Double.doubleToLongBits(error.adjustedCount()));
         }
 
-        /** Adds a joint to the last trace. */
+        /** Adds a boundary span to the trace that was added last. */
         public void add(BoundarySpan boundarySpan) {
             traces.set(FLAGS, flags |= HAS_BOUNDARY_SPANS);
             boundarySpans
@@ -363,7 +428,7 @@ public final class TraceRows implements Weighed {
                     .set(CAUSE, boundarySpan.cause());
         }
 
-        /** Heap bytes, about. */
+        /** Returns the approximate heap size in bytes. */
         public long memoryBytes() {
             return dictionary.memoryBytes()
                     + traces.memoryBytes()
@@ -371,7 +436,7 @@ public final class TraceRows implements Weighed {
                     + boundarySpans.memoryBytes();
         }
 
-        /** The rows so far; nothing may be added afterwards. */
+        /** Returns the rows. Nothing may be added to this builder afterwards. */
         public TraceRows build() {
             return new TraceRows(
                     dictionary.build(), traces.build(), errors.build(), boundarySpans.build());

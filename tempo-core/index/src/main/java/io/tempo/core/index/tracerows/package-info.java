@@ -1,7 +1,8 @@
 /**
- * The rows that the pages count: one for each trace, each error and each span of a row group, in
- * the order of its block. A filter is thus a set of row numbers. {@link
- * io.tempo.core.index.tracerows.TableRows} makes the rows, for an index, for a block without one,
- * and for spans in memory. The format is in {@code docs/internals/index-format.md}.
+ * Rows: compact summaries of each trace, each error and each span of a row group, which the
+ * diagnosis counts instead of reading full spans. Rows are in the order of their block, so the
+ * result of a filter is a set of row numbers. {@link io.tempo.core.index.tracerows.TableRows}
+ * builds the rows for an index, for a block without an index, and for spans in memory. The format
+ * is described in {@code docs/internals/index-format.md}.
  */
 package io.tempo.core.index.tracerows;
