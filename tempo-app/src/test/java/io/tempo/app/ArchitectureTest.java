@@ -128,7 +128,10 @@ class ArchitectureTest {
                 .check(MainClasses.ALL);
     }
 
-    /** The API and gRPC are above the frontend; the frontend and queriers share only jobs and their questions. */
+    /**
+     * The API and gRPC are above the frontend; the frontend and queriers share only jobs and their
+     * queries.
+     */
     @Test
     void querierHasLayers() {
         mayUse("querier.diagnosis.count", "querier");

@@ -90,12 +90,12 @@ final class BlockIndexReader {
         return result;
     }
 
-    /** The excerpts of the block's row groups. */
+    /** The copy files of the block's row groups. */
     List<TraceCopyFile> copyFiles(ReadGate gate) {
         return read(gate, 0, index -> Optional.of(TraceCopiesPart.list(index))).orElse(List.of());
     }
 
-    /** The traces of some excerpts, by ascending row group; none if one cannot be read. */
+    /** The traces of some copy files, by ascending row group; none if one cannot be read. */
     List<ParquetFile> fetch(List<TraceCopyFile> copyFiles, ReadGate gate) {
         long bytes = copyFiles.stream().mapToLong(TraceCopyFile::bytes).sum();
         return read(gate, bytes, index -> Optional.of(fetch(copyFiles, index))).orElse(List.of());

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * A block whose traces are read from the excerpts in its index, as far as these have them. For one
- * thread at a time.
+ * A block whose traces are read from the copy files in its index, as far as these have them. For
+ * one thread at a time.
  */
 final class CopiedFragmentSource implements FragmentReader {
 
@@ -35,8 +35,8 @@ final class CopiedFragmentSource implements FragmentReader {
     /**
      * A block of one job.
      *
-     * @param spareBytes for the excerpts of all blocks of the job. A few scattered traces can touch
-     *     all excerpts of many blocks; those beyond this limit are read from the blocks
+     * @param spareBytes for the copy files of all blocks of the job. A few scattered traces can
+     *     touch all copy files of many blocks; those beyond this limit are read from the blocks
      */
     CopiedFragmentSource(
             BlockStore store, BlockMeta meta, BlockIndexReader index, Semaphore spareBytes) {
@@ -66,7 +66,7 @@ final class CopiedFragmentSource implements FragmentReader {
         return Optional.of(tables);
     }
 
-    /** The excerpts for a batch, which replace those of the previous batch. */
+    /** The copy files for a batch, which replace those of the previous batch. */
     private List<TraceCopyFile> claimCopyFiles(TraceIds ids, ReadGate gate) {
         spareBytes.release(heldBytes);
         heldBytes = 0;

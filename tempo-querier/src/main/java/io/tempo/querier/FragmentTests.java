@@ -16,9 +16,9 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Tests the parts of split traces while a search has their columns anyway. A trace of which all
- * parts fail a test need not be read again. The first test is the {@link LiteralSearch}, the others
- * are the query's first part filters. For one thread.
+ * Tests the fragments of split traces while a search has their columns anyway. A trace of which all
+ * fragments fail a test need not be read again. The first test is the {@link LiteralSearch}, the
+ * others are the query's first filters on fragments. For one thread.
  */
 final class FragmentTests {
     private static final int MAX_FILTERS = 3;
@@ -28,7 +28,7 @@ final class FragmentTests {
     private final List<List<TraceId>> failing = new ArrayList<>();
 
     FragmentTests(Task.OfTables<?> task, TraceSubset subset) {
-        // A live-store may have several parts of a trace, and other queries join beside their
+        // A live-store may have several fragments of a trace, and other queries join beside their
         // scans.
         boolean isUsed = task instanceof SearchTask && !subset.joinsRecent();
         this.split = isUsed ? subset.without() : TraceIds.NONE;
@@ -39,8 +39,8 @@ final class FragmentTests {
     }
 
     /**
-     * The part filters that cost less than the query; a search for one word costs as much as for
-     * all.
+     * The filters on fragments that cost less than the query; a search for one word costs as much
+     * as for all.
      */
     static List<Pipeline> pipelinesOf(Task.OfTables<?> task) {
         return task.partFilters().stream()

@@ -26,14 +26,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 
-/** One job that finds split traces, or gives a live-store's parts of them. For one thread. */
+/** One job that finds split traces, or gives a live-store's fragments of them. For one thread. */
 final class FragmentsRun {
     /** The limits of one answer with recent spans; the bytes are encoded ones. */
     private static final int MAX_SPANS = 50_000;
 
     private static final long MAX_BYTES = 8 << 20;
 
-    /** Reserved for the ids of a place that are in memory at a time: of two row groups. */
+    /** Reserved for the ids of a source that are in memory at a time: of two row groups. */
     private static final long SOURCE_BYTES = 512 << 10;
 
     private static final int MAX_RESERVED_SOURCES = 96;
@@ -53,7 +53,7 @@ final class FragmentsRun {
                 new Answer.Ids(split(sources, task.targets(), maxFragments), Optional.empty()));
     }
 
-    /** Tells which of some traces each place has; both lists have the same order. */
+    /** Tells which of some traces each source has; both lists have the same order. */
     JobResult findFragments(List<FragmentSource> sources, List<TraceIds> traces) {
         job.begin(Purpose.LOOKUP, SOURCE_BYTES);
         List<TraceIds> found = new ArrayList<>();
@@ -68,7 +68,7 @@ final class FragmentsRun {
         return result(new Answer.Ids(found, Optional.empty()));
     }
 
-    /** The split traces of each place; see {@link SplitFinder#find}. */
+    /** The split traces of each source; see {@link SplitFinder#find}. */
     List<TraceIds> split(List<FragmentSource> sources, int targets, long maxFragments) {
         try {
             job.begin(Purpose.SCAN, SOURCE_BYTES * Math.min(sources.size(), MAX_RESERVED_SOURCES));

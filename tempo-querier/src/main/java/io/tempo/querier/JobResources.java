@@ -10,8 +10,8 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The memory and the processor of a job in this process. The job reads one table or place after the
- * other. It reserves what it fetches, decodes and collects before it allocates that, and has a
+ * The memory and the processor of a job in this process. The job reads one table or source after
+ * the other. It reserves what it fetches, decodes and collects before it allocates that, and has a
  * processor only while it computes. For one thread.
  */
 final class JobResources implements JobControl, ReadGate, AutoCloseable {
@@ -23,7 +23,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
     private static final double COLUMN_FACTOR = 1.25;
 
     /**
-     * A job keeps its processor so long. The queries of a page would otherwise swap it at every
+     * A job keeps its processor so long. The queries of a UI page would otherwise swap it at every
      * page of a column.
      */
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -57,7 +57,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
     }
 
     /**
-     * Begins a step of the work on a table or place, and waits for its turn.
+     * Begins a step of the work on a table or source, and waits for its turn.
      *
      * @param columnBytes reserved at once; more follows if the job decodes more
      */
@@ -76,7 +76,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
         fetchedBytes = 0;
     }
 
-    /** Ends the work on a table or place: only the answer is kept. */
+    /** Ends the work on a table or source: only the answer is kept. */
     void end() {
         needsProcessor = false;
         releaseProcessor();

@@ -119,7 +119,8 @@ final class JoinedScan implements TraceBatches.Visitor {
     }
 
     /**
-     * Tests a trace part by part, so that it makes only those answers partial that it may be in.
+     * Tests a trace fragment by fragment, so that it makes only those answers partial that it may
+     * be in.
      */
     private boolean mayPass(TraceIds trace, MatchingTraces filter) throws IOException {
         for (TraceBatches.Share share : shares) {

@@ -93,7 +93,7 @@ public final class Querier implements JobRunner {
 
     private List<TraceBatches.Share> shares(
             Job job, Scope.Shares all, JobControl control, ReadErrors unreadable) {
-        // A search of one block reads the few traces of a list, which an excerpt seldom has.
+        // A search of one block reads the few traces of a list, which a copy file seldom has.
         boolean usesCopyFiles =
                 ((Task.OfTables<?>) job.task()).usesIndex()
                         && !(job.task() instanceof SearchTask && all.isOneBlock());

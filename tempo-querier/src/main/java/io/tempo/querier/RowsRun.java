@@ -23,7 +23,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** One job that answers a question about rows. For one thread. */
+/** One job that answers a query on rows. For one thread. */
 final class RowsRun {
     /** Of the spans in memory that have no rows yet, those that start later are left alone. */
     private static final long LATER_SECONDS = 3;
@@ -59,7 +59,7 @@ final class RowsRun {
         this.context = context;
     }
 
-    /** Answers a task; {@code visits} gives it the places of its job. */
+    /** Answers a task; {@code visits} gives it the sources of its job. */
     static JobResult of(
             Job job,
             RowsTask task,

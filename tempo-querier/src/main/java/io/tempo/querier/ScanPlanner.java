@@ -41,7 +41,7 @@ import java.util.stream.IntStream;
  *   <li>The flat table answers, if it has all columns.
  *   <li>A few traces are read, if the flat table finds them for one of the query's filters, or the
  *       one column of an attribute with many values does, or those of exceptions, or the time
- *       range. They come from the excerpt if it has them all.
+ *       range. They come from the copy file if it has them all.
  *   <li>The flat table answers, with the attributes that it lacks from the block.
  *   <li>The row group is scanned.
  * </ol>
@@ -177,7 +177,9 @@ final class ScanPlanner {
         return Optional.empty();
     }
 
-    /** Reads some traces from the excerpt if it has them all, or from the block if they are few. */
+    /**
+     * Reads some traces from the copy file if it has them all, or from the block if they are few.
+     */
     private Optional<Plan> narrowed(
             BlockIndexReader index, int rowGroup, TraceTable table, BitSet traces, String step) {
         for (TraceCopyFile copyFile :
@@ -191,7 +193,8 @@ final class ScanPlanner {
     }
 
     /**
-     * The flat table has no events, but exceptions are mostly in the excerpt's traces with errors.
+     * The flat table has no events, but exceptions are mostly in the copy file's traces with
+     * errors.
      */
     private Optional<Plan> byException(
             BlockIndexReader index, int rowGroup, TraceTable table, TableVisitor<?> visitor) {
@@ -223,7 +226,7 @@ final class ScanPlanner {
                         && test.operator() == Operator.EQUAL
                         && probe.scan.substitutes().containsAll(PlanColumns.of(field))) {
                     job.begin(Purpose.SCAN, 0);
-                    // The queries of a page come together, and the first leaves the rows in the
+                    // The queries of a UI page come together, and the first leaves the rows in the
                     // cache.
                     BitSet traces =
                             SharedWork.inTurn(

@@ -62,7 +62,7 @@ public final class ScanScheduler {
         return Math.clamp(pool.capacity() / BYTES_PER_WAITING_SCAN, 1, MAX_WAITING_SCANS);
     }
 
-    /** The bytes of excerpts that one job may hold at a time. */
+    /** The bytes of copy files that one job may hold at a time. */
     int maxCopyFileBytes() {
         return Math.clamp(pool.capacity() / 6, 0, Integer.MAX_VALUE);
     }

@@ -11,7 +11,7 @@ import java.util.concurrent.CountDownLatch;
 
 /**
  * Lets the jobs that need the same result compute it one after the other, so that all but the first
- * find it in a cache. The requests of a page come at the same time. Thread-safe.
+ * find it in a cache. The requests of a UI page come at the same time. Thread-safe.
  */
 final class SharedWork {
     private static final long CHECK_MILLIS = 50;

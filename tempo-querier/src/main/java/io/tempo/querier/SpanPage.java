@@ -34,7 +34,8 @@ record SpanPage(int[] spans, Optional<Span> next) {
      * The oldest spans from a position on, until they exceed a size.
      *
      * @param begin only its start and id count
-     * @param end where other parts of the trace have filled the answer; later spans are left out
+     * @param end where other fragments of the trace have filled the answer; later spans are left
+     *     out
      * @param maxBytes encoded
      */
     static SpanPage of(

@@ -126,7 +126,7 @@ final class TableRun {
         skipped = before;
     }
 
-    /** Nobody has looked for the other parts of these traces, so they must not be judged. */
+    /** Nobody has looked for the other fragments of these traces, so they must not be judged. */
     private TraceIds arrivedSince(LivePart evicted, TraceIds had) {
         try {
             job.begin(Purpose.SCAN, LIVE_SPAN_BYTES * evicted.spanCount());
@@ -233,7 +233,7 @@ final class TableRun {
         return from == to ? null : block.table(rowGroup, from, to, gate);
     }
 
-    /** Some rows of a row group from its excerpt, or from the block if that cannot be read. */
+    /** Some rows of a row group from its copy file, or from the block if that cannot be read. */
     private static TraceTable table(
             BlockReader block, BlockIndexReader index, TraceCopyFile copyFile, int[] rows, ReadGate gate) {
         List<ParquetFile> copy = index.fetch(List.of(copyFile), gate);
@@ -259,7 +259,7 @@ final class TableRun {
                         byPart.stream().map(own -> own.filter(split::contains)).toList()));
     }
 
-    /** Looks at the parts of some traces as a block has them. */
+    /** Looks at the fragments of some traces as a block has them. */
     void visit(TraceBatches.Share share) {
         try {
             Deque<TraceTable> unread = new ArrayDeque<>(share.source().fragments(share.traces(), job).orElseThrow());

@@ -33,7 +33,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The places that one job asks for traces, one after the other. For one thread. */
+/** The sources that one job asks for traces, one after the other. For one thread. */
 final class TraceRun {
 
     private final long began = System.nanoTime();
@@ -46,7 +46,7 @@ final class TraceRun {
     private final ReadErrors unreadable = new ReadErrors();
     private boolean isFiltered;
 
-    /** Where spans begin that were left out of a place's {@link SpanPage}. */
+    /** Where spans begin that were left out of a source's {@link SpanPage}. */
     private final List<Span> skipped = new ArrayList<>();
 
     /** A block that is known to have spans for this page or a later one. */
@@ -54,7 +54,7 @@ final class TraceRun {
 
     private final List<Postponed> postponed = new ArrayList<>();
 
-    /** Asks the places of a job. */
+    /** Asks the sources of a job. */
     static JobResult of(
             Task.OfTraces<?> task, JobResources job, ScanScheduler scheduler, Consumer<TraceRun> visits) {
         TraceRun run = new TraceRun(task, job, scheduler.traces());
@@ -165,13 +165,13 @@ final class TraceRun {
                 unreadable.work(new SearchStats(), 0, began));
     }
 
-    /** Asks a place about a trace. */
+    /** Asks a source about a trace. */
     @FunctionalInterface
     private interface Look<T> {
         T at(TraceId id) throws IOException;
     }
 
-    /** Asks one place, whose {@code part} is null for a trace that it does not have. */
+    /** Asks one source, whose {@code part} is null for a trace that it does not have. */
     private void look(UUID block, Look<Boolean> contains, Look<SpanColumns> part) {
         try {
             job.begin(Purpose.LOOKUP, 0);

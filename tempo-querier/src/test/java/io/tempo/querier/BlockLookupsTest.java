@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** The places of many traces in a bucket. */
+/** The sources of many traces in a bucket. */
 final class BlockLookupsTest {
 
     private final FrontendKit kit;

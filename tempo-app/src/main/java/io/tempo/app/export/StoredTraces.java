@@ -37,7 +37,7 @@ import java.util.function.Consumer;
  */
 final class StoredTraces implements ExportSource {
 
-    /** Blocks this close to the time range are read too, for other parts of its traces. */
+    /** Blocks this close to the time range are read too, for other fragments of its traces. */
     private static final long REACH_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final int ROWS = 1 << 10;

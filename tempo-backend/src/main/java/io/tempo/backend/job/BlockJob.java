@@ -32,7 +32,7 @@ public record BlockJob(
     /**
      * Merges the inputs without some traces. A single input that has none is left unchanged.
      *
-     * @param others blocks whose parts of the inputs' traces count in the choice
+     * @param others blocks whose fragments of the inputs' traces count in the choice
      */
     public record Drop(TraceChoice traces, List<BlockMeta> others) implements Operation {
         /** For traces that are chosen by their ids. */
@@ -53,11 +53,11 @@ public record BlockJob(
     /**
      * Evaluates whole traces and writes the ids of the matches as a list for {@link FoundTraces}.
      *
-     * @param others blocks that may have other parts of the inputs' traces
+     * @param others blocks that may have other fragments of the inputs' traces
      */
     public record Search(TraceChoice traces, List<BlockMeta> others) implements Operation {}
 
-    /** All blocks but the inputs: only the worker sees how far the parts of a trace lead. */
+    /** All blocks but the inputs: only the worker sees how far the fragments of a trace lead. */
     public static List<BlockMeta> others(List<BlockMeta> inputs, List<BlockMeta> all) {
         List<UUID> own = inputs.stream().map(BlockMeta::blockId).toList();
         return all.stream()

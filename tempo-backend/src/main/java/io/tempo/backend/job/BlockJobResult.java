@@ -33,7 +33,7 @@ public sealed interface BlockJobResult {
     /**
      * Nothing was merged, because a trace would become too large for one block.
      *
-     * @param inputs those with its largest parts, at least one; the others may be merged
+     * @param inputs those with its largest fragments, at least one; the others may be merged
      * @param reason names the trace and its size
      */
     record Oversized(List<UUID> inputs, String reason) implements BlockJobResult {

@@ -69,7 +69,7 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
                                         .readsAllAttributes());
     }
 
-    /** The parts of one trace. */
+    /** The fragments of one trace. */
     public interface Parts {
         boolean anyMatches(MatchingTraces query) throws IOException;
     }

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * All parts of the traces that earlier searches have found.
+ * All fragments of the traces that earlier searches have found.
  *
  * @param lists the {@linkplain BlockJob#output outputs} of those searches
  */

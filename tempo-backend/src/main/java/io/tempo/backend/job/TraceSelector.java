@@ -90,7 +90,7 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
         return query != null || hasTimeRange();
     }
 
-    /** Whether a trace can match although none of its parts does, or the other way round. */
+    /** Whether a trace can match although none of its fragments does, or the other way round. */
     public boolean needsWholeTraces() {
         return hasTimeRange() || (query != null && SpanRelations.needsWholeTraces(parse(query)));
     }
@@ -104,7 +104,9 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
         return query != null && MatchingTraces.of(parse(query)).readsAllAttributes();
     }
 
-    /** Whether a block must be searched. The time range may lie between two parts of a trace. */
+    /**
+     * Whether a block must be searched. The time range may lie between two fragments of a trace.
+     */
     public boolean isNear(BlockMeta block) {
         return FragmentSource.areNear(FragmentSource.timesOf(block), times());
     }

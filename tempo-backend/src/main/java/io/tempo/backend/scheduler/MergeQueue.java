@@ -47,8 +47,8 @@ final class MergeQueue {
     private final Set<UUID> takenIn = new HashSet<>();
 
     /**
-     * Blocks with a large part of an oversized trace, which are merged no further. Not stored: the
-     * workers of a new lease holder find them again without writing anything.
+     * Blocks with a large fragment of an oversized trace, which are merged no further. Not stored:
+     * the workers of a new lease holder find them again without writing anything.
      */
     private final Set<UUID> keptApart = new HashSet<>();
 

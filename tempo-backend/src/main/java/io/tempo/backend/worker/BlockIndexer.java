@@ -31,10 +31,10 @@ public final class BlockIndexer {
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockIndexer.class);
 
-    /** Queries read the traces of a smaller block about as fast without excerpts. */
+    /** Queries read the traces of a smaller block about as fast without trace copies. */
     private static final long LEAST_COPIED_BYTES = 8 << 20;
 
-    /** Heap for a part of a split trace while these are found. */
+    /** Heap for a fragment of a split trace while these are found. */
     private static final int FRAGMENT_BYTES = 128;
 
     private final IndexStore store;

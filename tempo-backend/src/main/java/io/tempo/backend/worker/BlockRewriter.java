@@ -139,7 +139,7 @@ public final class BlockRewriter {
         return traces.filter(list -> TraceList.read(store, job.tenant(), list, job.inputs()));
     }
 
-    /** A filter that judges traces together with their parts in other blocks. */
+    /** A filter that judges traces together with their fragments in other blocks. */
     private DropFilter filter(BlockJob job, TraceChoice traces, List<BlockMeta> others)
             throws IOException {
         if (others.isEmpty()) {

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 
 /**
  * Applies a filter to whole traces. The traces that a job's blocks share with each other or with
- * other blocks are judged in advance, with all their parts. For one thread.
+ * other blocks are judged in advance, with all their fragments. For one thread.
  */
 final class WholeTraceFilter implements DropFilter {
     private static final Logger LOG = LoggerFactory.getLogger(WholeTraceFilter.class);
@@ -56,7 +56,7 @@ final class WholeTraceFilter implements DropFilter {
      * Judges the split traces of some blocks.
      *
      * @param filter the filter of {@code traces}
-     * @param others blocks that may have other parts of them
+     * @param others blocks that may have other fragments of them
      * @param maxTraceBytes heap bytes that one trace may take
      * @throws IOException if a block cannot be read or a trace is too large for a redaction to
      *     judge

@@ -127,7 +127,7 @@ class RedactionTest {
         assertThat(simulation.spans()).containsExactly(1L, 21L);
     }
 
-    /** The range is around the first part, between the parts, or around the second. */
+    /** The range is around the first fragment, between the fragments, or around the second. */
     @ParameterizedTest
     @ValueSource(ints = {40, 20, 0})
     void aTimeRangeChoosesTracesAndAllTheirPartsGo(int minutesAgo) throws IOException {

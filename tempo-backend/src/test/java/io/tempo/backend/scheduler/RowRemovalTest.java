@@ -31,7 +31,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** The rows in the indexes of blocks go with their traces. Trace 1 has parts in two blocks. */
+/** The rows in the indexes of blocks go with their traces. Trace 1 has fragments in two blocks. */
 final class RowRemovalTest {
 
     private static final Duration DAY = Duration.ofDays(1);

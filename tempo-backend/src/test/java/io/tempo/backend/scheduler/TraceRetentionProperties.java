@@ -57,7 +57,8 @@ class TraceRetentionProperties {
 
         List<Long> found = search(rule, whole);
         assertThat(found).as(rule).isSubsetOf(world.spans());
-        // The rest of a long trace is a short one once its first parts are dropped, and then stays.
+        // The rest of a long trace is a short one once its first fragments are dropped, and then
+        // stays.
         if (!rule.contains("<")) {
             assertThat(world.spans()).as(rule).isEqualTo(found);
         }

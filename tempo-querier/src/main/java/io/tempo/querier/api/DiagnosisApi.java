@@ -187,7 +187,7 @@ final class DiagnosisApi {
                 });
     }
 
-    /** Read and limited as a metrics query, but in whole seconds, as on the other pages. */
+    /** Read and limited as a metrics query, but in whole seconds, as on the other UI pages. */
     private Selection mapSelection(Parameters parameters, Caller caller) throws ApiException {
         MetricsParameters parsed =
                 api.metrics(parameters.with("q", parameters.text("q").orElse("{ }")), true, caller);

@@ -27,12 +27,12 @@ import java.util.stream.Stream;
 
 /**
  * What was looked at for one query, what was left out, and why. Its size is bounded: jobs are
- * summed up by the place that they look at, and places beyond {@link #MAX_PLACES} are summed up
+ * summed up by the source that they look at, and sources beyond {@link #MAX_PLACES} are summed up
  * together. In its JSON, times are in RFC 3339 and durations in milliseconds. Thread-safe.
  */
 final class QueryReport implements Explanation {
 
-    /** Places that are reported one by one, of those looked at and of those left out. */
+    /** Sources that are reported one by one, of those looked at and of those left out. */
     static final int MAX_PLACES = 200;
 
     private static final double NANOS_PER_MILLI = 1e6;
@@ -64,7 +64,7 @@ final class QueryReport implements Explanation {
     /** Data that the window leaves out. */
     private record LeftOut(String place, String kind, String reason) {}
 
-    /** What the jobs on one place came to. */
+    /** What the jobs on one source came to. */
     private static final class Place {
         /** The block, or the block that live data is going to be. */
         private final String name;

@@ -13,16 +13,18 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Follows {@link TraceChains} from the known parts of a query's traces into further places. */
+/**
+ * Follows {@link TraceChains} from the known fragments of a query's traces into further sources.
+ */
 final class ChainLookup {
 
     private ChainLookup() {}
 
     /**
-     * The further parts, by place.
+     * The further fragments, by source.
      *
      * @param fragments those whose neighbours may not all have been searched
-     * @param searched the {@linkplain SourceFragments#key keys} of the places that were
+     * @param searched the {@linkplain SourceFragments#key keys} of the sources that were
      */
     static List<SourceFragments> follow(
             QuerySession session,

@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What scans have found out about parts of split traces; see {@link Answer.Traces#failing}. */
+/** What scans have found out about fragments of split traces; see {@link Answer.Traces#failing}. */
 final class FailingFragments {
     private final Map<Key, Failing> known = new HashMap<>();
     private int tests;
 
     private record Key(Object source, int test) {}
 
-    /** Some of the split traces of a place, by their indexes. */
+    /** Some of the split traces of a source, by their indexes. */
     private record Failing(TraceIds split, BitSet indexes) {
         boolean contains(TraceId id) {
             return split.contains(id) && indexes.get(split.indexOf(id));
@@ -43,7 +43,8 @@ final class FailingFragments {
     }
 
     /**
-     * A job that joins traces, without those of which all parts fail a test; empty if none is left.
+     * A job that joins traces, without those of which all fragments fail a test; empty if none is
+     * left.
      */
     Optional<PlannedJob> narrow(PlannedJob join) {
         List<SourceFragments> shares = ((Scope.Shares) join.job().scope()).shares();

@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Plans the jobs that judge split traces. A job has a range of the ids of neighbouring places, so
- * that it reads a page once for all traces in it. Parts that are further apart than {@link
+ * Plans the jobs that judge split traces. A job has a range of the ids of neighbouring sources, so
+ * that it reads a page once for all traces in it. Fragments that are further apart than {@link
  * FragmentSource#REACH} go to different jobs, whichever way they were found, so that a trace ranks
  * the same on every page of a search.
  */
@@ -32,7 +32,7 @@ final class JoinPlanner {
     static final int TRACES_PER_JOB = 2_048;
 
     /**
-     * Each job costs requests to all its places, so many small blocks are divided by time first.
+     * Each job costs requests to all its sources, so many small blocks are divided by time first.
      */
     private static final int SOURCES_PER_JOB = 16;
 
@@ -45,7 +45,7 @@ final class JoinPlanner {
     private final Map<BatchKey, Batch> open = new LinkedHashMap<>();
     private final List<PlannedJob> jobs = new ArrayList<>();
 
-    /** A trace has a second cluster if some of its parts are far from the first. */
+    /** A trace has a second cluster if some of its fragments are far from the first. */
     private record BatchKey(int sources, int cluster) {}
 
     private static final class Batch {
@@ -64,7 +64,7 @@ final class JoinPlanner {
                 shares.stream().filter(one -> !one.traces().isEmpty()).sorted(order).toList();
     }
 
-    /** The jobs for the traces of some shares, of which each place has one; newest first. */
+    /** The jobs for the traces of some shares, of which each source has one; newest first. */
     static List<PlannedJob> plan(Task.OfTables<?> task, Collection<SourceFragments> shares) {
         return plan(task, shares, TRACES_PER_JOB);
     }
@@ -137,7 +137,7 @@ final class JoinPlanner {
     }
 
     /**
-     * A job on some places, whose traces start within some times, or have a clock that is ahead.
+     * A job on some sources, whose traces start within some times, or have a clock that is ahead.
      */
     static PlannedJob jobOn(Task<?> task, List<SourceFragments> shares, Bounds times) {
         long end =

@@ -58,7 +58,7 @@ public final class PageQueries {
         T answer(PageQueries queries) throws InterruptedException;
     }
 
-    /** A trace, and the keys of the places that have its parts. */
+    /** A trace, and the keys of the sources that have its fragments. */
     public record Located(TraceId id, List<Object> sources) {}
 
     PageQueries(QuerySession session, TraceLookup lookup, SharedJoins joins) {
@@ -67,7 +67,7 @@ public final class PageQueries {
         this.joins = joins;
     }
 
-    /** All places of the tenants: blocks, spans in memory, and partitions of the span log. */
+    /** All sources of the tenants: blocks, spans in memory, and partitions of the span log. */
     public List<SourceFragments> sources() throws InterruptedException {
         if (sources == null) {
             sources = SplitPlanner.listSources(session, 0);
@@ -75,12 +75,12 @@ public final class PageQueries {
         return sources;
     }
 
-    /** The joins that the requests of a page share. */
+    /** The joins that the requests of a UI page share. */
     public SharedJoins joins() {
         return joins;
     }
 
-    /** Tells the places that may meet a condition, as far as their indexes know. */
+    /** Tells the sources that may meet a condition, as far as their indexes know. */
     public Predicate<SourceFragments> mayMeet(List<SourceFragments> some, Condition condition)
             throws InterruptedException {
         List<BlockMeta> blocks = some.stream().flatMap(source -> source.stored().stream()).toList();
@@ -89,10 +89,10 @@ public final class PageQueries {
     }
 
     /**
-     * Asks a question about rows, with one job for each of some places.
+     * Runs a query on rows, with one job for each of some sources.
      *
-     * @param scopes places, or row groups of them
-     * @param answers takes the answer of each job with its place, in the order of the places
+     * @param scopes sources, or row groups of them
+     * @param answers takes the answer of each job with its source, in the order of the sources
      */
     public void ask(
             RowsQuery question,
@@ -122,7 +122,7 @@ public final class PageQueries {
     }
 
     /**
-     * Says how much memory the page holds by now.
+     * Says how much memory the diagnosis holds by now.
      *
      * @throws io.tempo.core.search.AnswerTooLargeException if no answer may take so much
      */
@@ -130,17 +130,19 @@ public final class PageQueries {
         session.hold(bytes);
     }
 
-    /** Says how much memory the page's joins of split traces take; up to {@link #maxJoinBytes}. */
+    /**
+     * Says how much memory the diagnosis's joins of split traces take; up to {@link #maxJoinBytes}.
+     */
     public void holdJoins(long bytes) {
         session.holdPlan(bytes);
     }
 
-    /** The most memory for the joins of one page. */
+    /** The most memory for the joins of one answer of the diagnosis. */
     public long maxJoinBytes() {
         return session.maxPlanBytes();
     }
 
-    /** The given traces that a search finds, each joined from its parts. */
+    /** The given traces that a search finds, each joined from its fragments. */
     public List<TraceMatch> search(SearchTask task, Collection<Located> traces)
             throws InterruptedException {
         TopTraces top =
@@ -150,14 +152,14 @@ public final class PageQueries {
         return top.results();
     }
 
-    /** The series of some traces, each joined from its parts. */
+    /** The series of some traces, each joined from its fragments. */
     public MetricsAnswer metrics(SeriesTask task, Collection<Located> traces)
             throws InterruptedException {
         return new SeriesMerger(session, task, 0).answer(jobsOn(task, traces));
     }
 
     /**
-     * The places with some keys. If one has been merged or moved since, all places may have its
+     * The sources with some keys. If one has been merged or moved since, all sources may have its
      * spans.
      */
     public List<SourceFragments> sourcesOf(Collection<Object> keys) throws InterruptedException {

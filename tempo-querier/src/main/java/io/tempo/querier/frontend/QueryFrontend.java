@@ -84,7 +84,7 @@ public final class QueryFrontend {
         return answer(query, session -> new SearchRun(session, task, page, partial).run(true));
     }
 
-    /** Makes the answer of a page, whose queries all see the data as it was at one moment. */
+    /** Makes an answer of the diagnosis, whose queries all see the data as it was at one moment. */
     public <T> T page(QueryContext query, PageQueries.Page<T> page) throws InterruptedException {
         return answer(query, session -> page.answer(new PageQueries(session, traces, joins)));
     }
@@ -121,8 +121,9 @@ public final class QueryFrontend {
     }
 
     /**
-     * The spans that match of a trace, from all places that hold parts of it. Unless its limit is at
-     * most {@link #maxWholeTraceBytes}, a large trace comes in {@linkplain TraceAnswer#rest pages}.
+     * The spans that match of a trace, from all sources that hold fragments of it. Unless its limit
+     * is at most {@link #maxWholeTraceBytes}, a large trace comes in {@linkplain TraceAnswer#rest
+     * pages}.
      */
     public TraceAnswer findTrace(QueryContext query, TraceQuery trace, SpanFilter filter)
             throws InterruptedException {

@@ -15,13 +15,13 @@ import java.util.Set;
 /**
  * Where a page of a search's results begins.
  *
- * <p>A trace whose parts are too far apart to be judged together belongs to the page that has its
- * first matching part; {@link WholeTraces} recognizes the others. While the blocks stay the same, a
- * position is therefore enough. A merge joins parts, which gives the trace an earlier start and a
- * longer duration, and nothing in the merged block says where it stood before. The page therefore
- * also lists traces that a merge could move across the position.
+ * <p>A trace whose fragments are too far apart to be judged together belongs to the page that has
+ * its first matching fragment; {@link WholeTraces} recognizes the others. While the blocks stay the
+ * same, a position is therefore enough. A merge joins fragments, which gives the trace an earlier
+ * start and a longer duration, and nothing in the merged block says where it stood before. The page
+ * therefore also lists traces that a merge could move across the position.
  *
- * @param after the pages before had all traces with a matching part up to here
+ * @param after the pages before had all traces with a matching fragment up to here
  * @param shown traces of the pages before that may be found again
  */
 public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {
@@ -60,8 +60,8 @@ public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {
     /**
      * The page that follows this one.
      *
-     * @param done the parts that this page has found, in order, up to the first of a trace that had
-     *     no room
+     * @param done the fragments that this page has found, in order, up to the first of a trace that
+     *     had no room
      * @param traces the answer of this page
      */
     SearchPage next(TraceOrder order, List<TracePosition> done, List<TraceMatch> traces) {

@@ -30,10 +30,11 @@ import java.util.stream.Stream;
 /**
  * One search, or one page of it. For the query's thread.
  *
- * <p>Most searches test single spans and want the newest traces. A trace then matches if a part
- * does, and ranks no higher than that part. So they scan parts, and {@link WholeTraces} completes
- * the few that come first. All other searches take the {@link SplitTraces} apart before they scan.
- * If traces drop out or fall back once they are whole, the search goes on from where it stopped.
+ * <p>Most searches test single spans and want the newest traces. A trace then matches if a fragment
+ * does, and ranks no higher than that fragment. So they scan fragments, and {@link WholeTraces}
+ * completes the few that come first. All other searches take the {@link SplitTraces} apart before
+ * they scan. If traces drop out or fall back once they are whole, the search goes on from where it
+ * stopped.
  */
 final class SearchRun {
     /** Each step looks for split traces in so many times as much data as the one before. */
@@ -76,8 +77,8 @@ final class SearchRun {
                 !asked.needsWholeTraces()
                         && switch (order) {
                             case RANDOM -> true;
-                            // The matching part of a trace on a later page may be newer than that
-                            // page.
+                            // The matching fragment of a trace on a later page may be newer than
+                            // that page.
                             case NEWEST -> page.after().isEmpty();
                             case LONGEST -> false;
                         };
@@ -156,7 +157,7 @@ final class SearchRun {
         } while (!split.isComplete());
     }
 
-    /** The first of some scans that are of local blocks whose needles have a value. */
+    /** The first of some scans that are of local blocks whose value index has a value. */
     private List<PlannedJob> inLocalBlocks(SearchTask task, Condition value, List<PlannedJob> scans)
             throws InterruptedException {
         Set<BlockMeta> having = Sets.newIdentityHashSet();
@@ -177,7 +178,7 @@ final class SearchRun {
                 .toList();
     }
 
-    /** Further jobs, on the first stripes of stored blocks whose needles have a value. */
+    /** Further jobs, on the first stripes of stored blocks whose value index has a value. */
     private Stream<PlannedJob> inStoredBlocks(SearchTask task, Condition value)
             throws InterruptedException {
         BlockSelection selection = session.selector().open(session.blocks(), task);
@@ -209,13 +210,13 @@ final class SearchRun {
     }
 
     /**
-     * Adds traces to the answer, unless a look at all their parts shows that they do not belong
+     * Adds traces to the answer, unless a look at all their fragments shows that they do not belong
      * there.
      */
     private void add(List<TopTraces.Kept> found, SearchMerger merger) throws InterruptedException {
         List<TopTraces.Kept> fresh =
                 found.stream().filter(trace -> judged.add(trace.best().traceId())).toList();
-        // A part may have reached a live-store after the split traces were found.
+        // A fragment may have reached a live-store after the split traces were found.
         List<TopTraces.Kept> doubtful =
                 fresh.stream()
                         .filter(

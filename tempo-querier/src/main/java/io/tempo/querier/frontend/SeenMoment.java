@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * The time up to which a search has seen all received spans: the earliest {@link RecentView#moment}
- * of the places that it asked. Each place goes by its own clock, so clocks that differ make the
+ * of the sources that it asked. Each source goes by its own clock, so clocks that differ make the
  * next search see some traces again, and miss none. For one thread.
  */
 final class SeenMoment {
@@ -30,7 +30,7 @@ final class SeenMoment {
         }
     }
 
-    /** The moment; the one before if some place did not answer. */
+    /** The moment; the one before if some source did not answer. */
     long orElse(long before) {
         return unanswered > 0 || earliest == Long.MAX_VALUE ? before : earliest;
     }

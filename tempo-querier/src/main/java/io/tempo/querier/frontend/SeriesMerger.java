@@ -95,7 +95,7 @@ final class SeriesMerger implements Merger {
 
     /**
      * The scans without split traces, and the jobs that join these. Rollups have counted their
-     * parts, so that is subtracted first.
+     * fragments, so that is subtracted first.
      */
     private List<PlannedJob> withJoins(List<PlannedJob> scans, Predicate<BlockMeta> answered)
             throws InterruptedException {

@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 
 /**
- * Keeps the joins of split traces for some seconds, so that the requests of a page share one.
+ * Keeps the joins of split traces for some seconds, so that the requests of a UI page share one.
  * Thread-safe.
  */
 public final class SharedJoins {

@@ -127,7 +127,7 @@ public record Sources(
                 tenant, known, parts, List.of(), blocks, view.missing(), Optional.of(view));
     }
 
-    /** Some of the places; they are readable as long as these are open. */
+    /** Some of the sources; they are readable as long as these are open. */
     Sources only(List<RecentPart> parts, List<Scope.Partitions> scopes, List<BlockMeta> metas) {
         return new Sources(tenant, known, parts, scopes, metas, missingRecent, Optional.empty());
     }

@@ -26,9 +26,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Plans the jobs that find the split traces of a query. Every trace that matters has a part in a
- * <em>target</em>: a place at the query's time, or one that the indexes leave for one of its
- * filters. A job compares the targets of some hours with the places near them.
+ * Plans the jobs that find the split traces of a query. Every trace that matters has a fragment in
+ * a <em>target</em>: a source at the query's time, or one that the indexes leave for one of its
+ * filters. A job compares the targets of some hours with the sources near them.
  */
 final class SplitPlanner {
     /** A job has the targets of the longest of these periods that is within its limits. */
@@ -41,7 +41,7 @@ final class SplitPlanner {
     /** Each costs a round of index reads. */
     private static final int MAX_FILTERS = 3;
 
-    /** Asking the index of a place costs about this fraction (1/n) of comparing its ids. */
+    /** Asking the index of a source costs about this fraction (1/n) of comparing its ids. */
     private static final int INDEX_ADVANTAGE = 32;
 
     private final QuerySession session;
@@ -57,7 +57,7 @@ final class SplitPlanner {
         this.task = task;
     }
 
-    /** The jobs, newest first, and all places that their traces can reach. */
+    /** The jobs, newest first, and all sources that their traces can reach. */
     record Plan(List<PlannedJob> jobs, List<SourceFragments> sources) {}
 
     static Plan plan(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
@@ -69,7 +69,7 @@ final class SplitPlanner {
     }
 
     /**
-     * All places of a query's tenants.
+     * All sources of a query's tenants.
      *
      * @param leastSources with fewer, live-stores are not asked for their times, and are left out
      */
@@ -103,7 +103,7 @@ final class SplitPlanner {
         return fragmentSources;
     }
 
-    /** The smallest set of targets. Also drops the places that are too far away to matter. */
+    /** The smallest set of targets. Also drops the sources that are too far away to matter. */
     private List<SourceFragments> targets() throws InterruptedException {
         long end = endNanos();
         if (task.usesIndex()) {
@@ -142,7 +142,7 @@ final class SplitPlanner {
         return targets;
     }
 
-    /** The times that a chain of parts can cover, if one of them is within some times. */
+    /** The times that a chain of fragments can cover, if one of them is within some times. */
     private Bounds reach(Bounds times) {
         List<Bounds> all = fragmentSources.stream().map(SourceFragments::times).toList();
         Bounds reached = times;
@@ -167,7 +167,7 @@ final class SplitPlanner {
                         .toList();
     }
 
-    /** Each trace that matters has a part between the start of the window and this time. */
+    /** Each trace that matters has a fragment between the start of the window and this time. */
     private long endNanos() {
         if (!(task instanceof SearchTask search)) {
             return task.endNanos();
@@ -178,7 +178,7 @@ final class SplitPlanner {
                         .map(TracePosition::startNanos)
                         .filter(start -> start >= 0 && start < task.endNanos())
                         .orElse(task.endNanos());
-        // A search also finds a trace if its window lies between two parts.
+        // A search also finds a trace if its window lies between two fragments.
         return Math.max(end, task.startNanos() + FragmentSource.REACH.toNanos());
     }
 
@@ -206,7 +206,7 @@ final class SplitPlanner {
         }
     }
 
-    /** In the middle of a stretched place, only the spans at the query's time matter. */
+    /** In the middle of a stretched source, only the spans at the query's time matter. */
     private boolean areCompared(SourceFragments a, SourceFragments b) {
         return FragmentSource.areNeighbours(a.times(), b.times())
                 || (FragmentSource.areNear(a.times(), b.times())

@@ -28,13 +28,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The split traces of a query that judges whole traces. Scans of places leave them out, and further
- * jobs join them. They are found newest first, so a search that ends early compares few places. For
- * the query's thread.
+ * The split traces of a query that judges whole traces. Scans of sources leave them out, and
+ * further jobs join them. They are found newest first, so a search that ends early compares few
+ * sources. For the query's thread.
  */
 final class SplitTraces {
 
-    /** An id is in the scan of its place and in a job that joins it. */
+    /** An id is in the scan of its source and in a job that joins it. */
     private static final long FRAGMENT_BYTES = 2L * TraceId.BYTES;
 
     private final QuerySession session;
@@ -47,7 +47,7 @@ final class SplitTraces {
 
     private final Map<Object, SourceFragments> found = new LinkedHashMap<>();
 
-    /** The keys of the places that were compared with all their neighbours. */
+    /** The keys of the sources that were compared with all their neighbours. */
     private final Set<Object> compared = new HashSet<>();
 
     private long fragments;
@@ -72,7 +72,7 @@ final class SplitTraces {
                 .map(SourceFragments::key);
     }
 
-    /** A query whose split traces have more parts is partial. */
+    /** A query whose split traces have more fragments is partial. */
     static int maxFragments(QuerySession session) {
         return Ints.saturatedCast(session.maxPlanBytes() / FRAGMENT_BYTES);
     }
@@ -95,7 +95,7 @@ final class SplitTraces {
         return JoinPlanner.plan(task, find(count, needed));
     }
 
-    /** Returns the parts that were not known before. */
+    /** Returns the fragments that were not known before. */
     private Collection<SourceFragments> find(int count, Predicate<PlannedJob> needed)
             throws InterruptedException {
         List<PlannedJob> jobs = new ArrayList<>();
@@ -165,7 +165,7 @@ final class SplitTraces {
         return JoinPlanner.plan(task, found.values());
     }
 
-    /** The jobs that judge the parts in some blocks as if each were a whole trace. */
+    /** The jobs that judge the fragments in some blocks as if each were a whole trace. */
     List<PlannedJob> fragmentsIn(Predicate<BlockMeta> blocks) {
         return found.values().stream()
                 .filter(share -> share.source().block().filter(blocks).isPresent())
@@ -173,7 +173,7 @@ final class SplitTraces {
                 .toList();
     }
 
-    /** Whether the split traces of a scan's places are known. */
+    /** Whether the split traces of a scan's sources are known. */
     boolean areKnown(PlannedJob scan) {
         return keysOf(scan).noneMatch(unknown::contains);
     }
@@ -194,7 +194,7 @@ final class SplitTraces {
             return scan.byBlock().stream()
                     .map(one -> SourceFragments.keyOf(tenant, one.job().scope()));
         }
-        // Partitions that have moved are several places.
+        // Partitions that have moved are several sources.
         return Stream.concat(
                         found.values().stream(),
                         pending.stream().flatMap(job -> sourcesOf(job).stream()))

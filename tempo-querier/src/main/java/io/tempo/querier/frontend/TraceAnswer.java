@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A trace put together from all its parts, or a page of a large one.
+ * A trace put together from all its fragments, or a page of a large one.
  *
  * @param trace no resource spans if there is no such trace
  * @param tooLarge whether spans were left out because the trace exceeds the limit

@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 
-/** Finds the parts of traces wherever they lie, and puts them together. Thread-safe. */
+/** Finds the fragments of traces wherever they lie, and puts them together. Thread-safe. */
 public final class TraceLookup {
 
     /** Less is not worth a job. */
@@ -106,7 +106,7 @@ public final class TraceLookup {
      */
     public record Outlined(TraceOutline outline, boolean isCut, List<String> unreadable) {}
 
-    /** A place, and the position in a trace at which to go on reading there. */
+    /** A source, and the position in a trace at which to go on reading there. */
     private record Rest<P>(TraceShard shard, P begin) {}
 
     private static <P> List<PlannedJob> jobs(
@@ -167,7 +167,8 @@ public final class TraceLookup {
         List<Rest<Span>> rest =
                 shards(session, query).stream().map(s -> new Rest<>(s, query.begin())).toList();
         while (!rest.isEmpty()) {
-            // A little more than fits fills the combiner at once: each job reads its whole part.
+            // A little more than fits fills the combiner at once: each job reads its whole
+            // fragment.
             long fitting = Math.min(maxBytes, maxAnswerBytes(session, rest.size()));
             long most = Math.max(MIN_ANSWER_BYTES, fitting + fitting / 8);
             List<Rest<Span>> further = new ArrayList<>();

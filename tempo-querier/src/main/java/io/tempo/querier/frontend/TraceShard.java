@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import com.google.common.collect.Lists;
 
 /**
- * Places that one job asks for traces.
+ * Sources that one job asks for traces.
  *
  * @param name as reports name them
  */
@@ -27,7 +27,7 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
 
     private static final int DEFAULT_BLOCKS_PER_JOB = 30;
 
-    /** Places as jobs ask them: recent parts first, then blocks as listed. */
+    /** Sources as jobs ask them: recent parts first, then blocks as listed. */
     static List<TraceShard> of(List<Sources> places, QueryFrontendConfig config) {
         int configured = config.traceById().blocksPerShard();
         int perJob = configured > 0 ? configured : DEFAULT_BLOCKS_PER_JOB;
@@ -49,7 +49,7 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
         return shards;
     }
 
-    /** The places that a job has asked. */
+    /** The sources that a job has asked. */
     static TraceShard of(PlannedJob planned) {
         return new TraceShard(planned.job().tenant(), planned.job().scope(), planned.source());
     }

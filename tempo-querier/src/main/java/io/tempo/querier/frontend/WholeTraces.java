@@ -33,14 +33,14 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 
 /**
- * Looks up the few traces that a search has found in all places, and judges those again that have
- * several parts, so that what is said of a trace holds for the whole trace.
+ * Looks up the few traces that a search has found in all sources, and judges those again that have
+ * several fragments, so that what is said of a trace holds for the whole trace.
  */
 final class WholeTraces {
 
     /**
-     * Parts of a trace are looked for in blocks that end or begin no further than this from what is
-     * known of it.
+     * Fragments of a trace are looked for in blocks that end or begin no further than this from
+     * what is known of it.
      */
     private static final long REACH_NANOS = FragmentSource.REACH.toNanos();
 
@@ -50,14 +50,16 @@ final class WholeTraces {
     /** And if they are close in time, so that few more blocks are asked for each. */
     private static final int CLOSE_BATCH = 1024;
 
-    /** A longer trace has a span with a wrong clock, and no parts in the years between. */
+    /** A longer trace has a span with a wrong clock, and no fragments in the years between. */
     private static final long MAX_PLAUSIBLE_NANOS = TimeUnit.DAYS.toNanos(30);
 
     private final QuerySession session;
     private final SearchTask task;
     private final Optional<TracePosition> earlier;
 
-    /** Also finds the parts, however far away, that pages up to {@code earlier} may have had. */
+    /**
+     * Also finds the fragments, however far away, that pages up to {@code earlier} may have had.
+     */
     WholeTraces(QuerySession session, SearchTask task, Optional<TracePosition> earlier) {
         this.earlier = earlier;
         this.session = session;
@@ -65,10 +67,10 @@ final class WholeTraces {
     }
 
     /**
-     * The matches of those traces that are split: none if the whole trace does not match, several if
-     * its parts are far apart.
+     * The matches of those traces that are split: none if the whole trace does not match, several
+     * if its fragments are far apart.
      *
-     * @param joinsRecent whether live-stores have joined their own parts already
+     * @param joinsRecent whether live-stores have joined their own fragments already
      */
     Map<TraceId, List<TraceMatch>> of(List<TopTraces.Kept> found, boolean joinsRecent)
             throws InterruptedException {
@@ -111,7 +113,7 @@ final class WholeTraces {
         return whole;
     }
 
-    /** A trace that lasts from the start of its earliest part to the end of its best one. */
+    /** A trace that lasts from the start of its earliest fragment to the end of its best one. */
     private static TraceMatch withAllTimes(TopTraces.Kept trace) {
         TraceMatch all = trace.merged();
         return all.withDuration(trace.best().startNanos() - all.startNanos() + all.durationNanos());
@@ -127,7 +129,7 @@ final class WholeTraces {
                 : matches.subList(0, Math.min(matches.size(), BATCH));
     }
 
-    /** The places of those traces that have more than one part. */
+    /** The sources of those traces that have more than one fragment. */
     private Map<TraceId, Set<SourceFragments>> split(List<TraceMatch> matches, List<Sources> near)
             throws InterruptedException {
         List<TraceId> ids = matches.stream().map(TraceMatch::traceId).toList();
@@ -135,7 +137,7 @@ final class WholeTraces {
         if (!mayBeSplit(left)) {
             return Map.of();
         }
-        // Asking the one block that the needles have left takes several reads, recent data none.
+        // Asking the one block that the value index has left takes several reads, recent data none.
         if (blocks(near) > 1 && blocks(left) == 1) {
             List<Sources> recent = left.stream().map(some -> some.withBlocks(List.of())).toList();
             if (placesOf(ids, recent, 1).isEmpty()) {
@@ -146,8 +148,8 @@ final class WholeTraces {
     }
 
     /**
-     * Places without the blocks whose needles have none of some traces, if asking them takes fewer
-     * reads than the blocks' bloom filters: one for each trace and day.
+     * Sources without the blocks whose value index has none of some traces, if asking them takes
+     * fewer reads than the blocks' bloom filters: one for each trace and day.
      */
     private List<Sources> narrowed(List<TraceId> ids, List<Sources> places)
             throws InterruptedException {
@@ -162,11 +164,11 @@ final class WholeTraces {
         return narrowed;
     }
 
-    /** Asks places for traces; leaves out those of which they have fewer parts than wanted. */
+    /** Asks sources for traces; leaves out those of which they have fewer fragments than wanted. */
     private Map<TraceId, Set<SourceFragments>> placesOf(
             List<TraceId> ids, List<Sources> asked, int leastParts) throws InterruptedException {
         Map<TraceId, Set<SourceFragments>> places = new LinkedHashMap<>();
-        // Several parts that a live-store has may be going to be one block.
+        // Several fragments that a live-store has may be going to be one block.
         Multiset<TraceId> parts = HashMultiset.create();
         Task.FindTraces find = new Task.FindTraces(ids);
         List<TraceShard> shards = TraceShard.of(asked, session.config());
@@ -183,7 +185,7 @@ final class WholeTraces {
         return places;
     }
 
-    /** The parts that were found in the near places, and those that follow from them. */
+    /** The fragments that were found in the near sources, and those that follow from them. */
     private List<SourceFragments> withChains(Map<SourceFragments, List<TraceId>> found, List<Sources> near)
             throws InterruptedException {
         List<SourceFragments> parts = new ArrayList<>();
@@ -203,7 +205,7 @@ final class WholeTraces {
         return SourceFragments.of(new TenantId(block.tenantId()), block);
     }
 
-    /** A live-store may have any number of parts of a trace, each other place one. */
+    /** A live-store may have any number of fragments of a trace, each other source one. */
     private static boolean mayBeSplit(List<Sources> places) {
         int recent = places.stream().mapToInt(each -> each.recent().size()).sum();
         return recent + blocks(places) > 1

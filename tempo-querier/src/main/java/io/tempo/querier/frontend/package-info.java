@@ -10,7 +10,7 @@
  *       {@code ResultCache}.
  *   <li>Merging results: {@code Merger}, with {@code SearchMerger}, {@code SeriesMerger} and
  *       {@code TagMerger}.
- *   <li>Traces in several places: {@code SplitTraces}, with {@code SplitPlanner} and
+ *   <li>Traces in several sources: {@code SplitTraces}, with {@code SplitPlanner} and
  *       {@code JoinPlanner}; by id, {@code TraceLookup}.
  *   <li>Queries of the diagnosis and the map: {@code PageQueries}.
  * </ul>

@@ -29,12 +29,12 @@ public sealed interface Answer {
 
     /**
      * The traces that match, the first in the order of the search. One that was found in several
-     * parts is there twice, as {@link io.tempo.core.search.TopTraces#parts} says.
+     * fragments is there twice, as {@link io.tempo.core.search.TopTraces#parts} says.
      *
      * @param moment when a partition of the span log was looked at; see {@link
-     *     io.tempo.core.recent.RecentView#moment}. 0 for other places
-     * @param failing for each of some tests that a part of every match passes, the split traces
-     *     whose part in the job's place is known to fail it
+     *     io.tempo.core.recent.RecentView#moment}. 0 for other sources
+     * @param failing for each of some tests that a fragment of every match passes, the split traces
+     *     whose fragment in the job's source is known to fail it
      */
     record Traces(List<TraceMatch> traces, long moment, List<TraceIds> failing) implements Answer {
 
@@ -73,7 +73,7 @@ public sealed interface Answer {
         }
     }
 
-    /** What a page has asked of rows. */
+    /** What the diagnosis has asked of rows. */
     record Rows(RowsResult rows) implements Answer {
         @Override
         public long memoryBytes() {
@@ -81,10 +81,10 @@ public sealed interface Answer {
         }
     }
 
-    /** Where traces lie: one for each trace and each place that has spans of it. */
+    /** Where traces lie: one for each trace and each source that has spans of it. */
     record Places(List<TracePlace> places) implements Answer {
 
-        /** Of one place, about. */
+        /** Of one source, about. */
         private static final long BYTES = 128;
 
         @Override
@@ -94,7 +94,7 @@ public sealed interface Answer {
     }
 
     /**
-     * Spans of a trace without their attributes, the oldest that a place has.
+     * Spans of a trace without their attributes, the oldest that a source has.
      *
      * @param next where those begin that the answer had no room for; empty if there are none
      */
@@ -107,7 +107,7 @@ public sealed interface Answer {
     }
 
     /**
-     * Spans of a trace, the oldest that all the places asked have together.
+     * Spans of a trace, the oldest that all the sources asked have together.
      *
      * @param next where those begin that the answer had no room for; empty if there are none
      * @param isFiltered whether there are others, which were not wanted
@@ -131,7 +131,7 @@ public sealed interface Answer {
     /**
      * Ids of traces.
      *
-     * @param byPlace those of each place that was asked; empty if none has answered
+     * @param byPlace those of each source that was asked; empty if none has answered
      * @param times of a live-store's spans, in unix nanoseconds; empty if it has none
      */
     record Ids(List<TraceIds> byPlace, Optional<Bounds> times) implements Answer {

@@ -22,7 +22,7 @@ public record PlannedJob(Job job, String source, long startNanos, long endNanos)
                     .reversed()
                     .thenComparing(PlannedJob::source);
 
-    /** A job on a place of which nobody knows which times it has: it comes first. */
+    /** A job on a source of which nobody knows which times it has: it comes first. */
     public static PlannedJob ofAnyTime(Job job, String source) {
         return new PlannedJob(job, source, Long.MIN_VALUE, Long.MAX_VALUE);
     }

@@ -127,7 +127,7 @@ public sealed interface Scope {
         }
     }
 
-    /** Whole places: those that are asked for traces by their ids, or small blocks. */
+    /** Whole sources: those that are asked for traces by their ids, or small blocks. */
     record Places(List<RecentPart> recent, List<BlockMeta> blocks) implements Scope {
 
         /** As several blocks are named in reports. */
@@ -141,7 +141,7 @@ public sealed interface Scope {
         }
     }
 
-    /** Places that are read together, to find their split traces or to join these. */
+    /** Sources that are read together, to find their split traces or to join these. */
     record Shares(List<SourceFragments> shares) implements Scope {
 
         /** As they are named in reports. */

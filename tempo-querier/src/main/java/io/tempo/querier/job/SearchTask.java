@@ -162,7 +162,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     /**
      * The same search for a later page.
      *
-     * @param position only traces and parts that come after it are found
+     * @param position only traces and fragments that come after it are found
      * @param more traces beyond the limit, in place of those that earlier pages had
      */
     public SearchTask after(Optional<TracePosition> position, int more) {

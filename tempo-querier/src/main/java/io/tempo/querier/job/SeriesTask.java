@@ -28,7 +28,10 @@ import java.util.stream.IntStream;
 /** What a metrics query counts and measures. Immutable. */
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
 
-    /** The most traces of each side of a comparison: a share is then right within 1.4 points. */
+    /**
+     * The most traces of the baseline, and of the selection, in a comparison: a share is then right
+     * within 1.4 points.
+     */
     private static final int SAMPLE_TRACES = 5_000;
 
     /** Of a row group, since the data may fill only a little of the time range. */
@@ -66,7 +69,10 @@ this.subset = parsed.hints().findNumber("subset").filter(share -> share > 0).orE
         return plan;
     }
 
-    /** The sides of a comparison that are not sampled; see {@link PartialSeries#rareSides}. */
+    /**
+     * Which of a comparison's baseline and selection are not sampled; see {@link
+     * PartialSeries#rareSides}.
+     */
 public int wholeSides() { return wholeSides; }
 
 /** Whether only a share of the traces counts. */

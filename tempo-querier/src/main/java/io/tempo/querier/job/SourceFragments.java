@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A place, and the split traces of which it has a part.
+ * A source, and the split traces of which it has a fragment.
  *
  * @param source a whole block, spans in memory, or partitions of the span log
  * @param times of its spans, in unix nanoseconds
@@ -48,12 +48,12 @@ public record SourceFragments(TenantId tenant, Scope source, Bounds times, Trace
                 : Optional.empty();
     }
 
-    /** Equal for all shares of a place. */
+    /** Equal for all shares of a source. */
     public Object key() {
         return keyOf(tenant, source);
     }
 
-    /** The {@link #key} of the place of which a scope has some or all. */
+    /** The {@link #key} of the source of which a scope has some or all. */
     public static Object keyOf(TenantId tenant, Scope scope) {
         return List.of(
                 tenant,
@@ -66,7 +66,7 @@ public record SourceFragments(TenantId tenant, Scope source, Bounds times, Trace
                 });
     }
 
-    /** The times of all of some places, at least one. */
+    /** The times of all of some sources, at least one. */
     public static Bounds timesOf(List<SourceFragments> sources) {
         return sources.stream().map(SourceFragments::times).reduce(Bounds::union).orElseThrow();
     }

@@ -93,7 +93,7 @@ public sealed interface Task<A extends Answer>
     /** A question about traces by their ids. */
     sealed interface OfTraces<A extends Answer> extends Task<A> {}
 
-    /** Finds out which places have spans of traces. */
+    /** Finds out which sources have spans of traces. */
     record FindTraces(List<TraceId> ids) implements OfTraces<Answer.Places> {
 
         public FindTraces {
@@ -137,15 +137,15 @@ public sealed interface Task<A extends Answer>
     /**
      * Finds the split traces among {@link Scope.Shares}.
      *
-     * @param targets only traces with a part in one of so many first places are wanted
-     * @param maxParts the answer is cut, and says so, at this many parts
+     * @param targets only traces with a fragment in one of so many first sources are wanted
+     * @param maxParts the answer is cut, and says so, at this many fragments
      */
     record FindSplit(int targets, int maxParts) implements OfParts<Answer.Ids> {
 
-        /** Asks each place only for the traces of its share. Version 0.5 finds none. */
+        /** Asks each source only for the traces of its share. Version 0.5 finds none. */
         public static final FindSplit PARTS = new FindSplit(0, 0);
 
-        /** Why an answer is partial that has reached a limit of parts. */
+        /** Why an answer is partial that has reached a limit of fragments. */
         public static String tooMany(long maxParts) {
             return "split traces have over %d parts, more than fit in memory, and were judged part by part: ask for a shorter time range"
                     .formatted(maxParts);

@@ -20,7 +20,7 @@ import java.util.Optional;
 
 /**
  * The span fields needed to draw a trace, as columns: 36 bytes a span, with shared values stored
- * once. Spans come from several places; one is known by its id and kind, and its parts and
+ * once. Spans come from several sources; one is known by its id and kind, and its parts and
  * repetitions are joined. Not thread-safe.
  */
 public final class TraceOutline {

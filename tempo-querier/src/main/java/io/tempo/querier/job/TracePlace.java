@@ -5,7 +5,7 @@ import io.tempo.core.model.TraceId;
 import java.util.UUID;
 
 /**
- * A place that has spans of a trace.
+ * A source that has spans of a trace.
  *
  * @param block the block, or the one that live data is going to be
  */

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Random;
 
-/** A range with more traces than a page reads: each figure is true, or is marked and near. */
+/**
+ * A range with more traces than the diagnosis reads: each figure is true, or is marked and near.
+ */
 class LargeRangeTest {
 
     private static final long NOW = 1100;

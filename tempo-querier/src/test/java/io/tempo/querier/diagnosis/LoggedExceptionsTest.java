@@ -28,7 +28,7 @@ import java.util.Random;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/** The pages give logged exceptions to their spans, wherever each of them is stored. */
+/** The diagnosis gives logged exceptions to their spans, wherever each of them is stored. */
 class LoggedExceptionsTest {
 
     private static final Selection ALL = Selection.of("", 1000, 1100);

@@ -22,9 +22,9 @@ import org.junit.jupiter.api.Test;
 import java.util.Random;
 
 /**
- * The pages of a system with 500 routes, most of them rare, each of which fails now and then. Its
- * calls name no address, and some spans of the callees are in another block. In the third of three
- * minutes, the stock service fails.
+ * The diagnosis of a system with 500 routes, most of them rare, each of which fails now and then.
+ * Its calls name no address, and some spans of the callees are in another block. In the third of
+ * three minutes, the stock service fails.
  */
 class LongTailTest {
 

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The pages of a query that finds many traces. Rare calls fail with an error that is frequent, so a
- * sample of that error does not have them.
+ * The diagnosis of a query that finds many traces. Rare calls fail with an error that is frequent,
+ * so a sample of that error does not have them.
  */
 class RareFailuresTest {
     private static final long NOW = 1100;

@@ -180,7 +180,7 @@ public final class SpanSource {
         return this;
     }
 
-    /** Makes the pages estimate sooner than they do in a server. */
+    /** Makes the diagnosis estimate sooner than it does in a server. */
     SpanSource within(DiagnosisSession.Limits other) {
         limits = other;
         return this;

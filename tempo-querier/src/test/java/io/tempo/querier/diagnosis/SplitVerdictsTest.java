@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** The pages say the same of a trace whether it is whole or split. */
+/** The diagnosis says the same of a trace whether it is whole or split. */
 class SplitVerdictsTest {
 
     private static final Selection ALL = Selection.of("", 1000, 1100);

@@ -33,8 +33,8 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The pages from the rows of blocks among which most traces are split. Each service sends its spans
- * with a delay of its own, up to several blocks.
+ * The answers of the diagnosis from the rows of blocks among which most traces are split. Each
+ * service sends its spans with a delay of its own, up to several blocks.
  */
 class StoredCountsProperties {
 

@@ -20,7 +20,7 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.Random;
 
-/** A join of few traces may touch more excerpts than fit into memory. */
+/** A join of few traces may touch more copy files than fit into memory. */
 final class CopyFileMemoryTest {
 
     private static final long POOL_BYTES = 2 << 20;
@@ -68,7 +68,7 @@ final class CopyFileMemoryTest {
                 .count();
     }
 
-    /** Their failed traces make an excerpt of more than 1 MiB. */
+    /** Their failed traces make a copy file of more than 1 MiB. */
     private TestSpans backgroundTraces() {
         TestSpans spans = new TestSpans();
         for (int trace = 0; trace < 1000; trace++) {

@@ -34,7 +34,9 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.Predicate;
 
-/** Split traces and those with errors are read from the excerpts in the indexes of their blocks. */
+/**
+ * Split traces and those with errors are read from the trace copies in the indexes of their blocks.
+ */
 final class CopyFilesTest {
 
     private static final int TRACES = 12_000;

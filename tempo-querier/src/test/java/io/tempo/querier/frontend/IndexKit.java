@@ -112,7 +112,7 @@ public final class IndexKit {
         return new Server(pool.queries(), new ScanScheduler(pool, 2));
     }
 
-    /** Answers a page with a server of its own. */
+    /** Answers a request of the diagnosis with a server of its own. */
     public <T> T page(PageQueries.Page<T> page) throws InterruptedException {
         try (Server server = server()) {
             return server.frontend.page(FrontendKit.query(), page);

@@ -10,7 +10,7 @@ import io.tempo.core.testing.Traces;
 import java.io.IOException;
 import java.util.UUID;
 
-/** Traces of many large spans, of which two places have a half each. */
+/** Traces of many large spans, of which two sources have a half each. */
 public final class LargeTraces {
 
     /** Roughly, and at least. */

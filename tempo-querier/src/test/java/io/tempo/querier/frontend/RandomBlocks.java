@@ -57,7 +57,7 @@ final class RandomBlocks {
     /** A large block has more values of {@code id} and {@code n} than a summary lists. */
     SpanColumns spans(boolean large) {
         TestSpans out = new TestSpans();
-        // Searches assemble the parts of a trace only if they are within an hour.
+        // Searches assemble the fragments of a trace only if they are within an hour.
         long time =
                 splitsTraces
                         ? START + DAY - random.nextLong(1800 * SECOND)

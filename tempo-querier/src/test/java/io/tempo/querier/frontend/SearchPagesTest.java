@@ -27,8 +27,8 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Pages over untidy traces: parts are seconds or days apart, stored twice, outside the time range,
- * or do not match, and many start at the same time.
+ * Pages over untidy traces: fragments are seconds or days apart, stored twice, outside the time
+ * range, or do not match, and many start at the same time.
  */
 @Timeout(120)
 final class SearchPagesTest {
@@ -96,7 +96,7 @@ final class SearchPagesTest {
             page = answer.next();
         }
         assertThat(found).doesNotHaveDuplicates();
-        // A merge can make a trace match whose matching part was outside the range.
+        // A merge can make a trace match whose matching fragment was outside the range.
         assertThat(found).containsAll(matching);
         return found;
     }

@@ -65,7 +65,7 @@ final class WholeTraceProperties {
     private static final int PARTITIONS = 2;
     private static final Bounds ALL_TIME = new Bounds(START - MINUTE, START + MINUTES * MINUTE);
 
-    /** Rollups answer these, and count the parts of split traces. */
+    /** Rollups answer these, and count the fragments of split traces. */
     private static final List<String> OF_ROLLUPS =
             List.of(
                     "{ span:callTarget != \"\" } | histogram_over_time(duration) by"
@@ -281,7 +281,7 @@ final class WholeTraceProperties {
         return kit;
     }
 
-    /** The partitions take turns at the parts, as instances do whose members have changed. */
+    /** The partitions take turns at the fragments, as instances do whose members have changed. */
     record LiveStores(List<RecentPart> parts, ScanScheduler scans)
             implements RecentPartitions, JobRunner {
         @Override

@@ -105,7 +105,7 @@ abstract class LiveStoresFixture {
         return answers;
     }
 
-    /** The spans of a trace are in the order of the places where they were found. */
+    /** The spans of a trace are in the order of the sources where they were found. */
     static String sorted(String trace) {
         return trace.lines().sorted().collect(Collectors.joining("\n"));
     }

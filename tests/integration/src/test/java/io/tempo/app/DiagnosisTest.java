@@ -84,7 +84,7 @@ class DiagnosisTest {
         try (TestTempo limited =
                         TestTempo.start(data, "query_frontend: {max_outstanding_per_tenant: 1}");
                 TempoClient asker = limited.client()) {
-            // The two sides are not always drawn at the same moment.
+            // The baseline and the current traces are not always drawn at the same moment.
             for (int i = 0; i < 50; i++) {
                 assertThat(asker.get("/api/changes?since=1h").statusCode()).isEqualTo(200);
             }

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Random requests of a shop, and the figures that the pages must show for them. The spans come in
- * several waves, and half of the traces have spans in more than one.
+ * Random requests of a shop, and the figures that the diagnosis must show for them. The spans come
+ * in several waves, and half of the traces have spans in more than one.
  */
 final class KnownTraffic {
 

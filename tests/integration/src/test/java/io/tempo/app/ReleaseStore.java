@@ -38,7 +38,7 @@ record ReleaseStore(Path folder, long startSeconds) {
     static final String ARCHIVES = "tests/integration/src/test/resources/releases";
     static final String SUFFIX = ".zip.zst";
 
-    /** Traces of the tenant {@code large}, whose block is large enough for excerpts. */
+    /** Traces of the tenant {@code large}, whose block is large enough for trace copies. */
     static final int LARGE_TRACES = 72;
 
     private static final String START = "start-seconds";

@@ -156,7 +156,7 @@ overrides:
                     ResourceSpans.Builder shop = trace.getResourceSpansBuilder(0);
                     shop.getScopeSpansBuilder(0).getScopeBuilder().addAllAttributes(padding);
                 }
-                // Only a row group with so many spans gets an excerpt, here of trace 1.
+                // Only a row group with so many spans gets a copy file, here of trace 1.
                 for (int id = 1; number == 2 && id <= 20_000; id++) {
                     Span.Builder root = root(trace);
                     trace.getResourceSpansBuilder(1)

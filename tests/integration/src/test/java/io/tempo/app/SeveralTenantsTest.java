@@ -52,7 +52,7 @@ class SeveralTenantsTest {
         tempo = TestTempo.start(folder, "multitenancy_enabled: true");
         client = tempo.client();
         second = System.currentTimeMillis() / 1000 - 20;
-        // Each tenant has a trace of its own, and a part of one that they share.
+        // Each tenant has a trace of its own, and a fragment of one that they share.
         int span = 0;
         for (String tenant : new String[] {"red", "green", "blue"}) {
             send(tenant, TraceId.fromHex("1" + ++span), span);

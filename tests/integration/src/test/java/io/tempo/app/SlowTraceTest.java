@@ -27,7 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/** A trace whose parts were each within {@code max_bytes_per_trace}, but whose whole is not. */
+/** A trace whose fragments were each within {@code max_bytes_per_trace}, but whose whole is not. */
 class SlowTraceTest {
 
     private static final TraceId TRACE = new TraceId(0, 1);

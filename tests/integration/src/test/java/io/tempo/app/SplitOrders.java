@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * What the pages must say in every mode, about orders of which half get their last span only when
- * the others are in blocks.
+ * What the diagnosis must say in every mode, about orders of which half get their last span only
+ * when the others are in blocks.
  */
 final class SplitOrders {
 
@@ -115,7 +115,7 @@ final class SplitOrders {
         return ByteString.copyFrom(bytes);
     }
 
-    /** Sends the spans, and checks the pages with the late ones in memory and in blocks. */
+    /** Sends the spans, and checks the diagnosis with the late ones in memory and in blocks. */
     void check(TempoClient receiver, TempoClient frontend) throws Exception {
         send(receiver, "stock", stock);
         send(receiver, "web", web);
@@ -214,7 +214,7 @@ final class SplitOrders {
                                         .isCloseTo((double) failed / ORDERS, withinPercentage(2)));
     }
 
-    /** The reason of each page that fails or says that it is partial. */
+    /** The reason of each answer of the diagnosis that fails or says that it is partial. */
     List<String> refusedPages(TempoClient frontend) throws IOException, InterruptedException {
         List<String> reasons = new ArrayList<>();
         for (String name : List.of("requests", "errors", "map", "changes")) {

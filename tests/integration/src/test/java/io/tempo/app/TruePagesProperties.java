@@ -26,8 +26,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Each figure of each page is true, wherever the parts of the traces are: in memory, in new blocks
- * and in merged ones. With so few traces, none is an estimate.
+ * Each figure of each UI page is true, wherever the fragments of the traces are: in memory, in new
+ * blocks and in merged ones. With so few traces, none is an estimate.
  */
 class TruePagesProperties {
 

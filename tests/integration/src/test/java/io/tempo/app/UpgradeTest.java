@@ -135,7 +135,8 @@ final class UpgradeTest {
         for (Member member : members) {
             member.replace(newJar);
             sent.getFirst().checkSpans(frontend.client);
-            // Between versions a page may be refused or partial, but never silently wrong.
+            // Between versions an answer of the diagnosis may be refused or partial, but never
+            // silently wrong.
             List<String> refusals = sent.getFirst().refusedPages(frontend.client);
             System.out.println("refused after " + member.home.getFileName() + ": " + refusals);
             if (refusals.isEmpty()) {

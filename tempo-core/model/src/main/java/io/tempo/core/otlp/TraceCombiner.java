@@ -16,16 +16,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Puts a trace together from the parts of it that were found in several places. A span is known by
- * its id and kind; one that repeats an earlier one is left out, and one that adds to it is joined
- * with it ({@link SpanParts}). Parts of the trace are appended, their resources not merged;
- * if two or more parts had spans, spans are sorted by start and id within their scope,
+ * Puts a trace together from the fragments of it that were found in several sources. A span is
+ * known by its id and kind; one that repeats an earlier one is left out, and one that adds to it is
+ * joined with it ({@link SpanParts}). Fragments of the trace are appended, their resources not
+ * merged; if two or more fragments had spans, spans are sorted by start and id within their scope,
  * scopes by their first span, resources by their first scope. Spans of a server that share their id
  * with the client's are given one of their own, see {@link SharedSpanIds}.
  *
  * <p>Of a trace over the size limit the oldest spans are kept, one at least, and {@link #end} is
- * where it was cut: another combiner that begins there has the next ones. While a part is added, up
- * to twice the limit is held. Not thread-safe.
+ * where it was cut: another combiner that begins there has the next ones. While a fragment is
+ * added, up to twice the limit is held. Not thread-safe.
  */
 public final class TraceCombiner {
 
@@ -69,7 +69,7 @@ public final class TraceCombiner {
         this.begin = begin;
     }
 
-    /** Adds a part of the trace. */
+    /** Adds a fragment of the trace. */
     public void add(TracesData part) {
         boolean any = false;
         for (ResourceSpans resource : part.getResourceSpansList()) {
@@ -139,8 +139,8 @@ public final class TraceCombiner {
     }
 
     /**
-     * What there is by now as a part of the trace, for another combiner: span ids are still as they
-     * came. Ends the use of this one.
+     * What there is by now as a fragment of the trace, for another combiner: span ids are still as
+     * they came. Ends the use of this one.
      */
     public TracesData part() {
         sort();

@@ -29,9 +29,9 @@ import java.util.stream.IntStream;
  * the part. If the outcome is unknown, the request fails and the client retries. Parts are never
  * merged, so a retry has the same parts, which their owners recognise.
  *
- * <p>Routing only serves locality: queries and compaction join the parts of a trace wherever they
- * are. Cost: one hash per member for each run of spans of a trace, one copy of the spans, and a
- * second scan by the owner. Thread-safe.
+ * <p>Routing only serves locality: queries and compaction join the fragments of a trace wherever
+ * they are. Cost: one hash per member for each run of spans of a trace, one copy of the spans, and
+ * a second scan by the owner. Thread-safe.
  */
 public final class TraceRouter implements SpanSink {
     private static final Duration RETRY = Duration.ofSeconds(1);

@@ -4,7 +4,7 @@ import io.tempo.core.columns.TraceTable;
 
 /**
  * Some of the spans in memory, which no longer change, so that what follows from them can be kept
- * with them. A trace whose spans arrive late has a part in several pieces. Thread-safe.
+ * with them. A trace whose spans arrive late has a fragment in several pieces. Thread-safe.
  */
 public interface LivePiece {
     int spanCount();

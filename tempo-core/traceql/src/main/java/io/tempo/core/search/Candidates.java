@@ -100,7 +100,7 @@ final class Candidates {
                 add(trace);
             }
         }
-        // Other parts of traces in the result. Last, since only this needs the ids.
+        // Other fragments of traces in the result. Last, since only this needs the ids.
         for (int trace = 0; trace < count && size <= most; trace++) {
             if (isBelow(ranks[trace], threshold)
                     && isInWindow(request, trace)
@@ -158,7 +158,8 @@ final class Candidates {
             TraceId id = table.traceId(trace);
             if (!mayEnter(trace, id)) {
                 if (isBelow(ranks[trace], result.thresholdNanos())) {
-                    // No new trace has room, but other parts of those in the result may be here.
+                    // No new trace has room, but other fragments of those in the result may be
+                    // here.
                     if (mayHaveOtherParts) {
                         offerRest(matches);
                     }

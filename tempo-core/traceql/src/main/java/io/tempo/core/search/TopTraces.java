@@ -16,9 +16,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Keeps the traces that come first in some order, up to a limit. Parts of one trace are merged. A
- * trace competes with the position of its best part, so that the order in which parts are added
- * does not decide which traces are kept. Thread-safe.
+ * Keeps the traces that come first in some order, up to a limit. Fragments of one trace are merged.
+ * A trace competes with the position of its best fragment, so that the order in which fragments are
+ * added does not decide which traces are kept. Thread-safe.
  *
  * <p>Whoever offers traces asks {@link #mayEnter} before building one, and can leave out whole
  * tables whose traces all rank below {@link #thresholdNanos}.
@@ -40,8 +40,8 @@ public final class TopTraces {
     /**
      * A trace that is kept.
      *
-     * @param best of its parts the one that comes first
-     * @param merged all of its parts
+     * @param best of its fragments the one that comes first
+     * @param merged all of its fragments
      */
     public record Kept(TraceMatch best, TraceMatch merged) {
 
@@ -77,7 +77,7 @@ public final class TopTraces {
      * As above, for some traces only.
      *
      * @param wanted tells them
-     * @param after only traces and parts that come after it {@link #mayEnter}
+     * @param after only traces and fragments that come after it {@link #mayEnter}
      */
     public TopTraces(
             TraceOrder order,
@@ -108,7 +108,7 @@ public final class TopTraces {
         return limit;
     }
 
-    /** Nothing that ranks below this enters, not even a part of a trace that is kept. */
+    /** Nothing that ranks below this enters, not even a fragment of a trace that is kept. */
     long floorNanos() {
         return floorNanos.getAsLong();
     }
@@ -119,7 +119,7 @@ public final class TopTraces {
     }
 
     /**
-     * A trace that ranks below this cannot enter any more, unless another part of it is kept
+     * A trace that ranks below this cannot enter any more, unless another fragment of it is kept
      * already; 0 as long as there is room. In nanoseconds, of what the order goes by: the start
      * (unix time) or the duration. Never falls.
      */
@@ -189,7 +189,7 @@ public final class TopTraces {
     }
 
     /**
-     * Adds a trace or a part of one; forgets the last trace if there are too many.
+     * Adds a trace or a fragment of one; forgets the last trace if there are too many.
      *
      * @throws AnswerTooLargeException if the kept traces take more memory than they may
      */
@@ -242,12 +242,14 @@ public final class TopTraces {
         return ordered.stream().map(Kept::merged).sorted(order.comparator()).toList();
     }
 
-    /** The traces kept now, in the order of their best parts. */
+    /** The traces kept now, in the order of their best fragments. */
     public synchronized List<Kept> kept() {
         return List.copyOf(ordered);
     }
 
-    /** What to {@link #add} to another instance: each trace, after its best part if it has more. */
+    /**
+     * What to {@link #add} to another instance: each trace, after its best fragment if it has more.
+     */
     public synchronized List<TraceMatch> parts() {
         List<TraceMatch> parts = new ArrayList<>(ordered.size());
         for (Kept kept : ordered) {

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A trace of a search's answer, or the part of it that one table holds.
+ * A trace of a search's answer, or the fragment of it that one table holds.
  *
  * @param rootService service of its root span; "" if there is none
  * @param rootName name of its root span; "" if there is none
@@ -57,8 +57,9 @@ public record TraceMatch(
     }
 
     /**
-     * Joins two parts of one trace: the first known root, the earliest start, the longest duration,
-     * the larger counts; of span sets grouped by the same values the one with more matches.
+     * Joins two fragments of one trace: the first known root, the earliest start, the longest
+     * duration, the larger counts; of span sets grouped by the same values the one with more
+     * matches.
      */
     public TraceMatch merge(TraceMatch other) {
         Map<String, ServiceCounts> counts = new HashMap<>(services);

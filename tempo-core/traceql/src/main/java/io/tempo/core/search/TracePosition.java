@@ -3,7 +3,7 @@ package io.tempo.core.search;
 import io.tempo.core.model.TraceId;
 
 /**
- * All that decides where a trace, or a part of one, stands in a {@link TraceOrder}.
+ * All that decides where a trace, or a fragment of one, stands in a {@link TraceOrder}.
  *
  * @param startNanos unix time, unsigned
  * @param durationNanos unsigned

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
-/** Tells what a validated query can know from a part of a trace. */
+/** Tells what a validated query can know from a fragment of a trace. */
 public final class SpanRelations {
     private SpanRelations() {}
 
@@ -25,8 +25,8 @@ public final class SpanRelations {
     }
 
     /**
-     * Whether a search finds a trace exactly if it finds one of its parts. Services and operations
-     * are taken as each part names them.
+     * Whether a search finds a trace exactly if it finds one of its fragments. Services and
+     * operations are taken as each fragment names them.
      */
     public static boolean isDecidedByParts(Query query) {
         if (!(query.body() instanceof Pipeline(List<Stage> stages, _))) {
@@ -66,7 +66,7 @@ public final class SpanRelations {
     }
 
     /**
-     * Filters of which each finds a span in some part of every trace that matches, however the
+     * Filters of which each finds a span in some fragment of every trace that matches, however the
      * trace is split. Each is a pipeline of one stage. There may be none.
      */
     public static List<Pipeline> partFilters(Query query) {
@@ -251,7 +251,7 @@ public final class SpanRelations {
                 && !field.text().startsWith(Scope.LINK.word());
     }
 
-    /** The part with the root has the same value as the whole trace. */
+    /** The fragment with the root has the same value as the whole trace. */
     private static boolean isOfRoot(Field field) {
         return field instanceof IntrinsicField(Intrinsic intrinsic, _)
                 && (intrinsic == Intrinsic.ROOT_NAME || intrinsic == Intrinsic.ROOT_SERVICE_NAME);

@@ -54,7 +54,8 @@ public final class TraceFilterQuery {
             case Exists exists -> check(exists.operand());
             case NotExists notExists -> check(notExists.operand());
             case IntrinsicField(Intrinsic intrinsic, _) -> {
-                // The queries of the pages have these names, and few spans need others for them.
+                // The queries of the diagnosis have these names, and few spans need others for
+                // them.
                 boolean isName = intrinsic == Intrinsic.OPERATION || intrinsic == Intrinsic.SERVICE;
                 if (needsTrace(intrinsic) && !isName) {
                     throw invalid(

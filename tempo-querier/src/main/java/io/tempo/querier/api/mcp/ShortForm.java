@@ -20,7 +20,7 @@ import java.util.TreeSet;
 
 /**
  * Rewrites an answer of the HTTP API for a model that pays for each word: the cause first, times as
- * text, attributes as objects, and no fields that are empty or that only pages need.
+ * text, attributes as objects, and no fields that are empty or that only UI pages need.
  */
 public final class ShortForm {
 

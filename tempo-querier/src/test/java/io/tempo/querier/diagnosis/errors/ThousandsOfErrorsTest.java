@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The pages of a system with more errors or operations than a sample has traces. */
+/** The diagnosis of a system with more errors or operations than a sample has traces. */
 @FullSuite
 class ThousandsOfErrorsTest {
 
@@ -274,7 +274,10 @@ class ThousandsOfErrorsTest {
                 .containsExactly("job7");
     }
 
-    /** On both sides, each of so many jobs fails once and succeeds four times. */
+    /**
+     * In the baseline and in the current time, each of so many jobs fails once and succeeds four
+     * times.
+     */
     private static SpanSource jobs(int jobs) {
         SpanSource source = new SpanSource();
         for (long second : new long[] {BEFORE, NOW}) {

@@ -202,7 +202,7 @@ class QuerySequencesTest {
     }
 
     private void apply(Event event) throws Exception {
-        // All steps together take less than the hour within which parts of a trace are joined.
+        // All steps together take less than the hour within which fragments of a trace are joined.
         clock.advance(Duration.ofSeconds(random.nextInt(1, 20)));
         queries.poller.poll();
         switch (event) {

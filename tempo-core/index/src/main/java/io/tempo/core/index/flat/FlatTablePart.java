@@ -18,7 +18,7 @@ public final class FlatTablePart implements IndexPart {
 
     private static final double SHARE_OF_BLOCK = 0.1;
 
-    /** The table may grow by this factor into what the needles leave of their share. */
+    /** The table may grow by this factor into what the value index leaves of its share. */
     private static final double MAX_GROWTH = 1.5;
 
     /** Added to that share, so that small blocks have a table too. */

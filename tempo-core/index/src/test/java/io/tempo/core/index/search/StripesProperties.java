@@ -31,7 +31,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 
-/** The stripes that needles name have the rows that match, in a block's index and in a day file. */
+/**
+ * The stripes that the value index names have the rows that match, in a block's index and in a day
+ * file.
+ */
 final class StripesProperties {
     private static final TenantId TENANT = new TenantId("shop");
     private static final long MEMORY = 32 << 20;
@@ -81,7 +84,7 @@ final class StripesProperties {
         return new IndexSearch(file).stripes(only, condition).get(rowGroup);
     }
 
-    /** The filler makes the block large enough for all its needles. */
+    /** The filler makes the block large enough for all its value hashes. */
     private static SpanColumns spans(Random random, List<Hit> hits) {
         TestSpans out = new TestSpans();
         long id = 0;

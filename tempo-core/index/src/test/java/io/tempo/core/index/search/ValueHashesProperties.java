@@ -55,7 +55,7 @@ final class ValueHashesProperties {
         return valueHashes;
     }
 
-    /** Stored needles are useless, and wrong, if a hash ever changes. */
+    /** Stored value hashes are useless, and wrong, if a hash ever changes. */
     @Example
     void hashesAreThoseOfTheFormat() {
         // XXH64 of "abc" with the seed 0, from the reference implementation.

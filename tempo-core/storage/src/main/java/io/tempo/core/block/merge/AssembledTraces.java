@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Traces that are assembled from their parts in memory: those with duplicate spans, and those that
- * a filter has to see as a whole. For one thread.
+ * Traces that are assembled from their fragments in memory: those with duplicate spans, and those
+ * that a filter has to see as a whole. For one thread.
  */
 final class AssembledTraces {
 

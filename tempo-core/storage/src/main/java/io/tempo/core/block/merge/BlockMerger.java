@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Merges blocks into one: parts of a trace that are in several of them become one trace, with the
- * root, the times and the tree of the whole; duplicate spans are kept once.
+ * Merges blocks into one: fragments of a trace that are in several of them become one trace, with
+ * the root, the times and the tree of the whole; duplicate spans are kept once.
  *
  * <p>Rows are assembled only where necessary: columns are merged one after the other, strings stay
  * dictionary ids, and for a trace in several blocks only the trace-level columns and the tree are
@@ -42,7 +42,7 @@ public final class BlockMerger {
      * The result of a merge.
      *
      * @param meta of the merged block; null if no trace stays, and then there is no block
-     * @param joinedTraces traces of which several inputs had a part
+     * @param joinedTraces traces of which several inputs had a fragment
      * @param droppedTraces traces that the filter dropped
      * @param duplicateSpans duplicates that were removed
      */

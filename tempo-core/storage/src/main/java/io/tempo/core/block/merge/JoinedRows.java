@@ -25,7 +25,7 @@ final class JoinedRows implements RowSource {
         this.leaves = new LeafData[schema.parquet().leaves().size()];
     }
 
-    /** How traces are joined: the resources of all parts follow each other. */
+    /** How traces are joined: the resources of all fragments follow each other. */
     static RowMerge.Joining joining(BlockSchema schema) {
         BitSet computed = new BitSet();
         int[] tree = {

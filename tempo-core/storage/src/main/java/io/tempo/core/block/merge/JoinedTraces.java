@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Traces with parts in several inputs. Recomputes their trace-level columns and their span tree
- * from a few columns of the parts. Their spans are those of the first part, then those of the next.
- * For one thread.
+ * Traces with fragments in several inputs. Recomputes their trace-level columns and their span tree
+ * from a few columns of the fragments. Their spans are those of the first fragment, then those of
+ * the next. For one thread.
  */
 final class JoinedTraces {
 
@@ -33,7 +33,7 @@ final class JoinedTraces {
     /** Positions in the plan. */
     private final int[] traces;
 
-    /** By part of the plan; null for parts of traces with one. */
+    /** By fragment of the plan; null for fragments of traces with one. */
     private final Part[] parts;
 
     /** Of a trace that is joined. */
@@ -65,7 +65,7 @@ final class JoinedTraces {
     }
 
     /**
-     * Reads the necessary columns of the parts.
+     * Reads the necessary columns of the fragments.
      *
      * @param sources one for each range of the plan
      * @throws RowMerge.SourceException if one of them cannot be read
@@ -221,7 +221,7 @@ final class JoinedTraces {
         return ids;
     }
 
-    /** Traces, by their positions in the plan, of which several parts have the same span. */
+    /** Traces, by their positions in the plan, of which several fragments have the same span. */
     BitSet withRepeatedSpans() {
         BitSet found = new BitSet();
         int[] table = new int[64];

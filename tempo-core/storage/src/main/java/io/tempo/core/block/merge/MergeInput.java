@@ -222,7 +222,7 @@ final class MergeInput {
         return spans[at];
     }
 
-    /** Whether the filter drops the trace, provided that no other block has a part of it. */
+    /** Whether the filter drops the trace, provided that no other block has a fragment of it. */
     boolean isDropped() {
         return dropped != null && dropped.get(at);
     }

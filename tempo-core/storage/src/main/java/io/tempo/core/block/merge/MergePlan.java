@@ -7,7 +7,8 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The traces of a merged row group, ascending by id, and where their parts are. Not thread-safe.
+ * The traces of a merged row group, ascending by id, and where their fragments are. Not
+ * thread-safe.
  */
 final class MergePlan {
 
@@ -41,16 +42,16 @@ final class MergePlan {
     /** Two numbers for each trace: high, low. */
     long[] ids = new long[1024];
 
-    /** The first part of each trace, and one more. */
+    /** The first fragment of each trace, and one more. */
     int[] partStart = new int[513];
 
-    /** The range of each part. */
+    /** The range of each fragment. */
     int[] partRange = new int[512];
 
-    /** The row of each part, counted from the first of its range. */
+    /** The row of each fragment, counted from the first of its range. */
     int[] partRow = new int[512];
 
-    /** Traces that several inputs have a part of. */
+    /** Traces that several inputs have a fragment of. */
     int joined;
 
     /** Traces that the filter drops. */
@@ -65,7 +66,7 @@ final class MergePlan {
      * @param inputs loaded, and loaded again after their traces were taken
      * @param rowGroupBytes a row group ends with the trace that takes its estimated size above this
      * @param memoryBytes it ends before the trace that would take its estimated memory above this
-     * @param copied whether traces with several parts have to be assembled in memory
+     * @param copied whether traces with several fragments have to be assembled in memory
      */
     static MergePlan next(
             List<MergeInput> inputs, long rowGroupBytes, long memoryBytes, boolean copied)
@@ -164,7 +165,7 @@ final class MergePlan {
      * Ends a trace.
      *
      * @param isDropped whether the filter drops it, if it is in one input alone
-     * @return whether it has several parts
+     * @return whether it has several fragments
      */
     private boolean end(boolean isDropped) {
         if (parts(traces) > 1) {

@@ -17,10 +17,10 @@ import java.util.UUID;
 
 /**
  * A trace that a merge would make too large. A trace is one row of a block, and a row is written
- * and read whole, so its parts have to stay in separate blocks.
+ * and read whole, so its fragments have to stay in separate blocks.
  *
- * @param bytes the estimated size of all its parts in the inputs, decoded
- * @param blocks the inputs with its largest parts; without them, the rest is within the limit
+ * @param bytes the estimated size of all its fragments in the inputs, decoded
+ * @param blocks the inputs with its largest fragments; without them, the rest is within the limit
  */
 public record OversizedTrace(TraceId id, long bytes, List<UUID> blocks) {
 
@@ -45,7 +45,7 @@ public record OversizedTrace(TraceId id, long bytes, List<UUID> blocks) {
      */
     public static Optional<OversizedTrace> find(List<BlockReader> inputs, long maxBytes)
             throws IOException {
-        // Smaller parts add up to a quarter of the limit at most.
+        // Smaller fragments add up to a quarter of the limit at most.
         long leastBytes = maxBytes / 4 / inputs.size();
         Map<TraceId, List<Part>> parts = new HashMap<>();
         for (BlockReader input : inputs) {

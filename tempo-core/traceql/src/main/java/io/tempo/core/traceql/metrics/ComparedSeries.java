@@ -47,7 +47,9 @@ final class ComparedSeries extends UnitSeries {
 
     private static final String ELLIPSIS = "…";
 
-    /** A side with fewer traces in the sample is rare enough to be read whole. */
+    /**
+     * A baseline or selection with fewer traces in the sample is rare enough to be read whole.
+     */
     private static final int LEAST_SAMPLED = 50;
 
     private final MetricsUnit unit;

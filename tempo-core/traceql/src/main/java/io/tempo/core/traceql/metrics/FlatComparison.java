@@ -18,20 +18,26 @@ import java.util.stream.Stream;
 
 /**
  * {@code compare} on a row group with a flat table. The fields of that table are counted exactly.
- * The others come from a sample of each side's traces, weighted to the side's exact size. For one
- * thread.
+ * The others come from a sample of the baseline's traces and one of the selection's, each weighted
+ * to the exact size of its set. For one thread.
  */
 public final class FlatComparison {
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
-    /** A side is drawn from about so many pages of each column. */
+    /**
+     * The sample of the baseline, or of the selection, is drawn from about this many pages of each
+     * column.
+     */
     private static final int MAX_PAGES = 2;
 
     /** A page of a typical column has the spans of about so many traces. */
     private static final int TRACES_PER_PAGE = 256;
 
-    /** So many traces of a side are drawn, however far apart they lie. */
+    /**
+     * This many traces of the baseline, and of the selection, are drawn, however far apart they
+     * lie.
+     */
     private static final int LEAST_TRACES = 4;
 
     private final MetricsPlan plan;
@@ -92,7 +98,7 @@ public final class FlatComparison {
     /**
      * Counts the other fields, after all rows of the flat table.
      *
-     * @param size the most traces of each side
+     * @param size the most traces of the baseline, and of the selection
      * @param wholeSides those that are not sampled, as in {@link PartialSeries#rareSides}
      */
     public void addSample(int size, int wholeSides) {

@@ -83,8 +83,8 @@ public final class PartialSeries {
     }
 
     /**
-     * The sides of {@code compare} that were estimated from too few traces: the sum of 1 for the
-     * baseline and 2 for the selection.
+     * Which sets of spans of {@code compare} were estimated from too few traces: the sum of 1 for
+     * the baseline and 2 for the selection.
      */
     public int rareSides() {
         return units.getFirst() instanceof ComparedSeries compared ? compared.rareSides() : 0;
