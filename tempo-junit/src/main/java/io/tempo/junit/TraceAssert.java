@@ -40,7 +40,7 @@ public final class TraceAssert {
         this.absenceWait = absenceWait;
     }
 
-    /** The same assertions with another time to wait. With zero they look once. */
+    /** Returns assertions on this query with another time to wait. With zero they look once. */
     public TraceAssert within(Duration wait) {
         return new TraceAssert(scope, query, wait, wait);
     }

@@ -82,7 +82,10 @@ final class BlockIndexReader {
         }
     }
 
-    /** Likewise, while the job waits for so many bytes without a processor. */
+    /**
+     * Reads the index as {@link #read(Read)} does, and gives up the job's processor while it waits
+     * for {@code bytes} bytes.
+     */
     <T> Optional<T> read(ReadGate gate, long bytes, Read<T> read) {
         gate.beforeRead(bytes);
         Optional<T> result = read(read);

@@ -48,7 +48,10 @@ public final class ScanScheduler {
         this(pool, processors, pool.capacity() / 6);
     }
 
-    /** Likewise; tables are scanned in parts of about so many heap bytes. */
+    /**
+     * A scheduler under which {@code processors} scans compute at a time, and tables are scanned in
+     * parts of about {@code partBytes} heap bytes.
+     */
     public ScanScheduler(MemoryPool pool, int processors, long partBytes) {
         this.pool = pool;
         this.processors = new CpuSlots(processors);

@@ -118,7 +118,7 @@ final class Security implements AutoCloseable {
         }
     }
 
-    /** Likewise for UDP receivers, which are open with and without tokens. */
+    /** Warns if a UDP receiver can be reached from other machines. UDP cannot check tokens. */
     static void warnIfUdpExposed(List<InetSocketAddress> addresses) {
         List<Integer> ports = exposedPorts(addresses);
         if (!ports.isEmpty()) {

@@ -73,7 +73,7 @@ public final class BlockIndexer {
         return run(job, scheduler, () -> {});
     }
 
-    /** Likewise; {@code pace} may delay each step. */
+    /** Runs a job as {@link #run(BlockJob, JobSource)} does; {@code pace} may delay each step. */
     BlockJobResult run(BlockJob job, JobSource scheduler, Runnable pace) {
         BooleanSupplier cancelled = paced(new Cancellation(job.id(), scheduler), pace);
         List<List<BlockMeta>> files =

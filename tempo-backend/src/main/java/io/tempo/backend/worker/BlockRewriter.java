@@ -83,7 +83,7 @@ public final class BlockRewriter {
         return run(job, () -> {});
     }
 
-    /** Likewise; {@code pace} may delay each read of a merge. */
+    /** Runs a job as {@link #run(BlockJob)} does; {@code pace} may delay each read of a merge. */
     BlockJobResult run(BlockJob job, Runnable pace) {
         BlockJobResult result = attempt(job, pace);
         if (result instanceof BlockJobResult.Rewritten

@@ -62,7 +62,7 @@ record ApiContext(
                 parameters, config, limits(caller).maxSearchDuration(), clock.instant());
     }
 
-    /** Likewise those of a metrics query. */
+    /** Reads and checks the parameters of a metrics query, within the caller's limits. */
     MetricsParameters metrics(Parameters parameters, boolean instant, Caller caller)
             throws ApiException {
         return MetricsParameters.parse(

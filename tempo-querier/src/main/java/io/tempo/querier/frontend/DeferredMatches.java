@@ -50,7 +50,7 @@ final class DeferredMatches {
                         task.order(), task.limits().traces(), read::thresholdNanos, Long.MAX_VALUE);
     }
 
-    /** The same scans, of which those that share a block may defer their matches. */
+    /** Returns the scans, changed so that those that share a block may defer their matches. */
     static List<PlannedJob> allowedIn(List<PlannedJob> scans, SearchTask task) {
         // Only such a search ends with the block, so streaming clients do not wait long.
         if (task.order() != TraceOrder.NEWEST

@@ -69,7 +69,10 @@ final class JoinPlanner {
         return plan(task, shares, TRACES_PER_JOB);
     }
 
-    /** Likewise, with at most so many traces in a job. */
+    /**
+     * Plans the jobs that join the split traces of some sources, newest first, with at most {@code
+     * tracesPerJob} traces in a job.
+     */
     static List<PlannedJob> plan(
             Task.OfTables<?> task, Collection<SourceFragments> shares, int tracesPerJob) {
         JoinPlanner planner = new JoinPlanner(task, shares, tracesPerJob);

@@ -50,15 +50,15 @@ public record MergeLimits(
         }
     }
 
-    /** The same for another window. */
+    /** Returns these limits with another compaction window. */
     public MergeLimits withWindow(Duration other) {
         return new MergeLimits(other, maxTraces, maxBytes, minInputs, maxInputs, maxLevel, tiered);
     }
 
     /**
-     * The same with 32 inputs a merge, or as many as make a gibibyte. Until their window closes,
-     * blocks that are merged or indexed wait for so many, and {@linkplain #isLarge large} blocks
-     * are not merged again.
+     * Returns these limits for tiered merges, which take 32 inputs, or as many as make a gibibyte.
+     * Until their window closes, blocks that are merged or indexed wait until they fill such a
+     * merge, and {@linkplain #isLarge large} blocks are not merged again.
      */
     public MergeLimits asTiered() {
         return new MergeLimits(

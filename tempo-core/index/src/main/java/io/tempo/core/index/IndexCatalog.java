@@ -78,7 +78,7 @@ public final class IndexCatalog implements Weighed {
         return Optional.ofNullable(dayFiles.getOrDefault(block, blockIndexes.get(block)));
     }
 
-    /** The same without some files. */
+    /** Returns a catalog without the files for which {@code gone} is true. */
     public IndexCatalog without(Predicate<IndexEntry> gone) {
         return new IndexCatalog(entries.stream().filter(gone.negate()).toList());
     }

@@ -26,7 +26,10 @@ public record ColumnSizes(int spans, int attributes, int strings, int stringByte
                 + stringBytes;
     }
 
-    /** The same proportions in about {@code bytes} of heap; no length is below {@link #SMALL}. */
+    /**
+     * Scales all lengths by one factor, so that the arrays take about {@code bytes} of heap; no
+     * length is below {@link #SMALL}.
+     */
     public ColumnSizes scaledTo(long bytes) {
         double factor = (double) bytes / Math.max(1, memoryBytes());
         return new ColumnSizes(

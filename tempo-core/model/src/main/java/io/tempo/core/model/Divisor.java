@@ -24,7 +24,9 @@ public final class Divisor {
         this.reciprocal = Long.divideUnsigned(-1L, divisor);
     }
 
-    /** The same as {@link Long#divideUnsigned}. */
+    /**
+     * Divides an unsigned number by the divisor, with the result of {@link Long#divideUnsigned}.
+     */
     public long divide(long unsigned) {
         // The estimate is right or one too small.
         long estimate = Math.unsignedMultiplyHigh(unsigned, reciprocal);

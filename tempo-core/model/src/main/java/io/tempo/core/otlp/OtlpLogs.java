@@ -61,8 +61,8 @@ public final class OtlpLogs {
     }
 
     /**
-     * Likewise in JSON. Scripts and saved files often leave out the flags, so a record without them
-     * counts as sampled.
+     * Converts the first {@code length} bytes of a request in JSON. Scripts and saved files often
+     * leave out the flags, so a record without them counts as sampled.
      */
     public static Converted ofJson(byte[] body, int length, long nowNanos) throws OtlpException {
         byte[] request = OtlpJson.toProtobuf(MessageType.LOGS, body, 0, length);

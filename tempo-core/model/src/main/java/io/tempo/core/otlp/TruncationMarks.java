@@ -36,7 +36,7 @@ public final class TruncationMarks {
             "the trace exceeded max_bytes_per_trace when it was received, and its later spans were"
                     + " discarded";
 
-    /** The same in every trace, so that marking a trace twice gives one span. */
+    /** The id of the marker span is constant, so that marking a trace twice gives one span. */
     private static final ByteString SPAN_ID = ByteString.copyFromUtf8("TOOLARGE");
 
     private static final byte[] SCOPE =

@@ -22,7 +22,10 @@ public final class NotFound {
         return answer(request, "");
     }
 
-    /** The same with a text at the end of the 404's line. */
+    /**
+     * Answers as {@link #answer(RequestHeaders)} does, with {@code advice} at the end of the 404's
+     * line.
+     */
     public static AggregatedHttpResponse answer(RequestHeaders request, String advice) {
         MediaType type = request == null ? null : request.contentType();
         if (type == null || !type.toString().startsWith("application/grpc")) {

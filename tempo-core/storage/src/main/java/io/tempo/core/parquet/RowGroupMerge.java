@@ -85,7 +85,10 @@ final class RowGroupMerge {
             return new Runs(order.runs, order.source, order.from, order.to, order.kind);
         }
 
-        /** The same number of runs, where those of parts are rows of a source of their own. */
+        /**
+         * The runs of {@code order}, with each run of a trace's fragment redirected to the source
+         * {@code joined}, which has one row for each joined trace.
+         */
         static Runs ofRows(RowOrder order, int joined) {
             int[] source = order.source.clone();
             int[] from = order.from.clone();
@@ -264,7 +267,10 @@ final class RowGroupMerge {
         return shape.definition;
     }
 
-    /** Likewise, but joined rows have values of their own. */
+    /**
+     * Copies the values of a leaf that every element has, and takes those of joined rows from the
+     * last entry of {@code data}; returns the definition levels.
+     */
     private byte[] copyComputed(Leaf leaf, Shape shape, LeafData[] data) throws IOException {
         int joined = data.length - 1;
         checkElements(leaf, shape, data, joined);

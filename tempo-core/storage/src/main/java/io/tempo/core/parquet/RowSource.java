@@ -40,7 +40,8 @@ public interface RowSource {
     }
 
     /**
-     * The same rows for some leaves alone, which are read with few reads; in any order, once each.
+     * Returns a source of these rows that has only some leaves and fetches them with few reads. The
+     * leaves may be read in any order, once each.
      */
     default RowSource only(int... leaves) {
         return this;

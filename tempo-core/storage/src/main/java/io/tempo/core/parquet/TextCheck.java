@@ -61,7 +61,7 @@ final class TextCheck {
         return (all & NOT_ASCII) == 0;
     }
 
-    /** The same values, with U+FFFD in place of invalid bytes. */
+    /** Returns a copy of the values with U+FFFD in place of invalid bytes. */
     static LeafData repaired(LeafData data) {
         ByteStrings strings = data.strings();
         ByteDictionary dictionary = new ByteDictionary();

@@ -25,7 +25,10 @@ final class WholeFileReader implements RangeReader {
         this.kept = kept;
     }
 
-    /** The same file, read with one request if it is small enough. */
+    /**
+     * Returns a reader that fetches the whole file with one request if the file is small enough,
+     * and otherwise {@code file} itself.
+     */
     static RangeReader of(RangeReader file, KeptParts kept) {
         boolean small = file.size() <= file.bytesReadWhole();
         return small && file.size() <= kept.cache().maxBytes() / LEAST_IN_CACHE

@@ -37,7 +37,7 @@ public final class MatchingTraces {
         return new MatchingTraces(QueryPlan.of(query), 0, 0);
     }
 
-    /** Likewise, of a pipeline alone. */
+    /** The traces that a pipeline finds, without a time range. */
     public static MatchingTraces of(Pipeline pipeline) {
         return new MatchingTraces(QueryPlan.of(pipeline), 0, 0);
     }

@@ -40,7 +40,10 @@ final class TableSearch {
     /** Pages are decoded again for each batch, so after these the whole columns are. */
     private static final int MAX_BATCHES = 3;
 
-    /** Likewise for a batch with more than this part of the traces. */
+    /**
+     * If a batch has more than this fraction (1/n) of the traces, whole columns are decoded instead
+     * of the batch's pages.
+     */
     private static final int MAX_BATCH_PART = 4;
 
     private final QueryPlan plan;

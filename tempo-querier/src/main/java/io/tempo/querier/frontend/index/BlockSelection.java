@@ -165,7 +165,9 @@ public final class BlockSelection {
         return read(files, IndexedBlocks::source, read);
     }
 
-    /** Likewise, for pieces of work of which a file may have several. */
+    /**
+     * Runs reads of index files in parallel, one for each item; several items may name one file.
+     */
     <T, R> List<Optional<R>> read(
             List<T> items, Function<T, IndexedBlocks.Source> sourceOf, FileRead<T, R> read)
             throws InterruptedException {

@@ -74,7 +74,10 @@ public final class BlockSelector {
         return open(blocks, window);
     }
 
-    /** Likewise, the local blocks among some recent data. */
+    /**
+     * Selects the local blocks of some recent data that are in the window of a task, with their
+     * index files.
+     */
     public BlockSelection openLocal(List<RecentPart> recent, Task.OfTables<?> task)
             throws InterruptedException {
         List<BlockPart> blocks =

@@ -26,7 +26,7 @@ public final class IndexedTags {
                 (search, rowGroups) -> search.withOtherThan(rowGroups, names));
     }
 
-    /** Likewise for values. */
+    /** Adds the tag values that indexes have, and takes those row groups out of the selection. */
     public static void collect(BlockSelection selection, SpanFilter filter, TagValues values)
             throws InterruptedException {
         collect(

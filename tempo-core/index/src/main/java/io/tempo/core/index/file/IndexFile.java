@@ -70,7 +70,7 @@ public final class IndexFile implements Weighed {
     /** The checksum tells a rewritten file from its predecessor. */
     private record PageKey(int headChecksum, String part, int page, Class<?> type) {}
 
-    /** Likewise for a page that the head does not list. */
+    /** The cache key of a page that the head does not list. */
     private record PlaceKey(int headChecksum, IndexPage page) {}
 
     private IndexFile(

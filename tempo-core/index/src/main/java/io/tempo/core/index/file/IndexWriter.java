@@ -141,7 +141,10 @@ public final class IndexWriter {
         return append(stored);
     }
 
-    /** Likewise as {@link #page}, for a part that no day file repeats. */
+    /**
+     * Adds a page as {@link #page} does, but leaves {@link #spareBytes} unchanged. This is for a
+     * part that has a limit of its own and that no day file repeats.
+     */
     public int pageBeyondLimit(String part, byte[] content) throws IOException {
         IndexPage page = appendBeyondLimit(StoredPage.of(content));
         maxBytes = LongMath.saturatedAdd(maxBytes, page.length());

@@ -35,7 +35,7 @@ public record StoredPage(ByteBuffer bytes, int rawLength) implements Weighed {
         return new StoredPage(ByteBuffer.wrap(content), content.length);
     }
 
-    /** The same page in an array of its own. */
+    /** Returns a copy of this page in an array of its own. */
     StoredPage copy() {
         byte[] own = new byte[length()];
         bytes.get(0, own);

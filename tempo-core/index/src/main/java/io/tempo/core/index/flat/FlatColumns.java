@@ -33,7 +33,9 @@ final class FlatColumns {
     /** The service of the span's parent in this row group; no value if it has none there. */
     static final String PARENT_SERVICE = "parent.service";
 
-    /** Likewise its name. */
+    /**
+     * The name of the span's parent in this row group; no value if the row group lacks the parent.
+     */
     static final String PARENT_NAME = "parent.name";
 
     /** The columns that say nothing about the span itself. */

@@ -72,7 +72,10 @@ public final class FlatQuery {
         return of(List.of(search), List.of(), Optional.empty());
     }
 
-    /** Likewise for the values of a field among the spans that a filter finds. */
+    /**
+     * The query for the values of a field among the spans that a filter finds; empty if it needs
+     * more than a flat table can have.
+     */
     public static Optional<FlatQuery> of(QueryPlan filter, Field field) {
         return of(List.of(filter), PlanColumns.of(field), Optional.empty());
     }

@@ -91,7 +91,10 @@ sealed interface RowFilter {
         };
     }
 
-    /** The same test of each row's parent; empty unless the columns of parents decide all of it. */
+    /**
+     * Turns a filter on spans into a filter on each row's parent; empty unless the columns of
+     * parents decide the whole filter.
+     */
     private static Optional<RowFilter> onParents(RowFilter filter) {
         return switch (filter) {
             case OfColumn test ->

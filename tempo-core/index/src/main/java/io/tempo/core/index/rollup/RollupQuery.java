@@ -56,8 +56,8 @@ public final class RollupQuery {
     }
 
     /**
-     * The same query, which is content with the exemplars that a rollup has, even with none. Empty
-     * if this query already is.
+     * Returns a variant of this query that accepts whatever exemplars a rollup has, even none. The
+     * result is empty if this query already accepts them.
      */
     public Optional<RollupQuery> withAnyExemplars() {
         return needsExemplars

@@ -63,7 +63,7 @@ final class TierCounts {
             return counts;
         }
 
-        /** The same spans in a layer that this one covers, with one run for each group. */
+        /** Converts these counts to a layer that this one covers, with one run for each group. */
         Runs in(Layer other) throws IOException {
             Runs runs = new Runs(other);
             for (int group = 0; group < byGroup.size(); group++) {

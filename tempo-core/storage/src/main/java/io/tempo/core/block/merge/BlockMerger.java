@@ -83,7 +83,10 @@ public final class BlockMerger {
         this.rows = new RowMerge(schema.parquet(), schema.options(), JoinedRows.joining(schema));
     }
 
-    /** Likewise, with {@link #DEFAULT_MEMORY_BYTES}. */
+    /**
+     * Creates a merger that gets all the memory that it asks for, which is {@link
+     * #DEFAULT_MEMORY_BYTES}.
+     */
     public BlockMerger(BlockSpec spec, DropFilter filter, Output output) {
         this(spec, filter, output, LongUnaryOperator.identity());
     }

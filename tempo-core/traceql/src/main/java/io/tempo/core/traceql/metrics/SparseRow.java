@@ -46,7 +46,7 @@ final class SparseRow {
         }
     }
 
-    /** The same from a row that has the cells of a window alone. */
+    /** Loads the cells that are not 0 from a row that has only the cells of a window. */
     void setNonZero(double[] row, int from, IntervalWindow window) {
         size = 0;
         for (int cell = 0; cell < window.width(); cell++) {
