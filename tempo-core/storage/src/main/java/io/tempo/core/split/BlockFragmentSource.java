@@ -14,9 +14,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** A block, whose runs of ids are its row groups. */
+/** A block as a source of fragments. Each of its row groups is one run of trace ids. */
 record BlockFragmentSource(BlockStore store, BlockMeta meta) implements FragmentSource {
-    /** Bloom filters exclude so few traces without a read of any ids, mostly. */
+    /**
+     * Up to this many traces are looked up one by one, because the block's bloom filters then
+     * mostly exclude them without a read of any ids.
+     */
     private static final int FEW_TRACES = 256;
 
     @Override

@@ -5,9 +5,10 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 
 /**
- * Sorted trace ids in under five bytes each, so that those of an hour stay cached: a hash of each,
- * and every 32nd id whole. An absent id is taken for a present one once in 10^8 times, which only
- * makes a query look for a part in vain. Immutable.
+ * An abridged list of sorted trace ids, small enough for those of an hour to stay cached. It has a
+ * hash of each id and every 32nd id whole, which takes under five bytes for each id. An absent id
+ * is taken for a present one once in 10^8 times, which only makes a query look for a fragment in
+ * vain. Immutable.
  */
 public final class Fingerprints {
 
@@ -34,30 +35,33 @@ public final class Fingerprints {
         return SeededHash.of(id.high(), id.low());
     }
 
-    /** By row; not to be changed. */
+    /** The hash of the id in each row. Callers must not change the array. */
     int[] hashes() {
         return hashes;
     }
 
-    /** Whether an id with the hash of a row sorts where that row is. */
+    /**
+     * Whether an id lies between the two whole ids around a row. This rules out most ids that have
+     * the row's hash only by chance.
+     */
     boolean fits(int row, TraceId id) {
         int before = row / FENCE_DISTANCE;
         return fences.get(before).compareTo(id) <= 0
                 && fences.get(Math.min(before + 1, fences.size() - 1)).compareTo(id) >= 0;
     }
 
-    /** Whether no id comes after this one. */
+    /** Whether no id of this list is greater than {@code id}. */
     boolean endsBy(TraceId id) {
         return fences.isEmpty() || fences.last().compareTo(id) <= 0;
     }
 
-    /** A row such that all earlier ones have smaller ids. */
+    /** Returns a row such that all earlier rows have ids less than {@code id}. */
     int rowBefore(TraceId id) {
         int found = fences.indexOf(id);
         return Math.max(0, (found >= 0 ? found : -found - 1) - 1) * FENCE_DISTANCE;
     }
 
-    /** A row from which on all have greater ids. */
+    /** Returns a row from which on all rows have ids greater than {@code id}. */
     int rowAfter(TraceId id) {
         return Math.min(hashes.length, rowBefore(id) + FENCE_DISTANCE + 1);
     }

@@ -7,9 +7,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Lets the parts of a batch read from object storage in parallel, behind a gate that is for one
- * thread. That gate sees such a round as one wait, during which the parts take turns to reserve
- * their bytes.
+ * Lets the fragments of a batch be read from object storage in parallel, although the job's {@link
+ * ReadGate} is for one thread. The job's gate sees a whole {@linkplain #round round} of parallel
+ * reads as one wait, during which the reads take turns to reserve their bytes.
  */
 final class FragmentReads implements ReadGate {
     private static final int CONCURRENT_FRAGMENTS = 32;
@@ -17,14 +17,20 @@ final class FragmentReads implements ReadGate {
     private final ReadGate gate;
     private volatile boolean isInRound;
 
-    /** The gate has ended the job, so further parts must not wait while it still holds memory. */
+    /**
+     * The exception with which the gate has ended the job, or null. Further reads throw it at once,
+     * since they must not wait while the job still holds memory.
+     */
     private RuntimeException refusal;
 
     FragmentReads(ReadGate gate) {
         this.gate = gate;
     }
 
-    /** Does work for each of some parts, and waits for all. For the gate's thread. */
+    /**
+     * Runs {@code work} for each fragment in parallel, and waits for all. Only the gate's thread
+     * may call this.
+     */
     <T> void round(List<T> fragments, Concurrently.Work<T> work) throws IOException {
         if (fragments.isEmpty()) {
             return;

@@ -13,25 +13,31 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A block or a piece of recent data, which may have a part of a trace. Thread-safe. */
+/** A block or a piece of recent data, which may hold a fragment of a trace. Thread-safe. */
 public interface FragmentSource extends FragmentReader {
-    /** Parts of a trace are joined if the times of their places are at most this far apart. */
+    /**
+     * Fragments of a trace are joined if the time ranges of their sources are at most this far
+     * apart.
+     */
     Duration REACH = Duration.ofHours(1);
 
-    /** In how many runs it lists its ids. */
+    /**
+     * The number of runs in which this source lists its trace ids. A block has one for each row
+     * group.
+     */
     default int runs() throws IOException {
         return 1;
     }
 
-    /** Ids of its traces; those of a later run are greater. */
+    /** The trace ids of one run. All ids of a later run are greater. */
     TraceIds ids(int run) throws IOException;
 
-    /** The same ids, abridged. */
+    /** The trace ids of one run, in abridged form. */
     default Fingerprints fingerprints(int run) throws IOException {
         return new Fingerprints(ids(run));
     }
 
-    /** The wanted traces of which this place has a part. */
+    /** The wanted traces of which this source has a fragment. */
     default TraceIds among(TraceIds wanted) throws IOException {
         List<TraceIds> found = new ArrayList<>();
         for (int run = 0; run < runs(); run++) {
@@ -66,9 +72,10 @@ public interface FragmentSource extends FragmentReader {
     }
 
     /**
-     * Like {@link #areNear}, for queries. One span with a wrong clock stretches a place over all
-     * others, so only the ends of a stretched range count: the spans arrived at its end, and it
-     * follows the places that end where it begins.
+     * Whether a query compares two sources with these time ranges. This is {@link #areNear}, except
+     * for {@linkplain #isStretched stretched} ranges. One span with a wrong clock can stretch a
+     * source's range over all others, so only its ends count: the last hour, in which its spans
+     * arrived, and its start, which may follow the end of another source.
      */
     static boolean areNeighbours(Bounds a, Bounds b) {
         Bounds aEnd = new Bounds(a.max(), a.max());
@@ -82,7 +89,10 @@ public interface FragmentSource extends FragmentReader {
         return isStretched(times) ? new Bounds(times.max() - REACH.toNanos(), times.max()) : times;
     }
 
-    /** Whether a range is far longer than the usual compaction window. */
+    /**
+     * Whether a time range is longer than six hours, and so far longer than the usual compaction
+     * window.
+     */
     static boolean isStretched(Bounds times) {
         return (double) times.max() - times.min() > 6.0 * REACH.toNanos();
     }

@@ -8,18 +8,30 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntPredicate;
 
-/** A hash table of runs of trace ids, which finds those that other runs have too. Immutable. */
+/**
+ * A hash table of the trace ids of several runs. Probing it with the {@link Fingerprints} of
+ * another run finds the ids that both have. Immutable.
+ */
 final class IdTable {
 
     private final List<TraceIds> runs;
 
-    /** The number of the first id of each run, and of all ids. */
+    /**
+     * The ids of all runs are numbered consecutively. This has the first number of each run, and
+     * then the number of ids.
+     */
     private final int[] starts;
 
-    /** Open addressing: the hash in the upper half, the number of the id plus 1 in the lower. */
+    /**
+     * The slots, with open addressing. Each has an id's hash in its upper half and the id's number
+     * plus 1 in its lower half; 0 is free.
+     */
     private final long[] slots;
 
-    /** A bit for each hash. Nearly all probes miss, and this fits the processor's cache. */
+    /**
+     * A filter with one bit set for each hash in the table. Nearly all probes miss, and the filter
+     * fits the processor's cache.
+     */
     private final long[] present;
 
     private final TraceId first;
@@ -30,7 +42,7 @@ final class IdTable {
         void add(int run, TraceId id);
     }
 
-    /** There must be a run, and none may be empty. */
+    /** Builds the table. There must be at least one run, and no run may be empty. */
     IdTable(List<TraceIds> runs) {
         this.runs = runs;
         this.first =
@@ -54,7 +66,7 @@ final class IdTable {
         }
     }
 
-    /** Reports the ids of the wanted runs that are among some fingerprints. */
+    /** Reports each id of this table that {@code other} has too, if the id's run is wanted. */
     void probe(Fingerprints other, IntPredicate wanted, Matches matches) {
         int[] hashes = other.hashes();
         for (int row = other.rowBefore(first), end = other.rowAfter(last); row < end; row++) {

@@ -18,7 +18,11 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 
-/** Where the spans, resources, scopes, events or links of some tables are in their join. */
+/**
+ * Maps the <em>owners</em> of one kind (spans, resources, scopes, events or links) from their
+ * positions in several tables to their positions in the {@link JoinedTable}, and joins their
+ * columns accordingly.
+ */
 final class JoinedOwners {
     /** The position of an owner that is not in the join. */
     static final int ABSENT = -1;
@@ -28,7 +32,10 @@ final class JoinedOwners {
     /** For each table, the position in the join of each of its owners. */
     final int[][] positions;
 
-    /** The first owner of each parent, and one more. */
+    /**
+     * The position of the first owner of each parent (a trace, a span or a table), and then the
+     * number of owners.
+     */
     final int[] starts;
 
     private JoinedOwners(List<TraceTable> fragments, int[][] positions, int[] starts) {
@@ -37,7 +44,9 @@ final class JoinedOwners {
         this.starts = starts;
     }
 
-    /** The owners of one table after those of the other. */
+    /**
+     * Numbers the owners table by table: all of the first table, then all of the second, and so on.
+     */
     static JoinedOwners appended(List<TraceTable> fragments, ToIntFunction<TraceTable> count) {
         int[][] positions = new int[fragments.size()][];
         int[] starts = new int[fragments.size() + 1];
@@ -49,10 +58,11 @@ final class JoinedOwners {
     }
 
     /**
-     * Owners in the order of their parents: spans by trace, events and links by span.
+     * Orders the owners by their parents: spans by trace, events and links by span.
      *
-     * @param parents the positions of each table's parents
-     * @param firstChild of each parent of a table, and one more
+     * @param parents for each table, the positions of its parents in the join
+     * @param firstChild gives the first child of each parent of a table, and then the number of
+     *     children
      */
     static JoinedOwners below(
             List<TraceTable> fragments,
@@ -85,7 +95,7 @@ final class JoinedOwners {
         return new JoinedOwners(fragments, positions, starts);
     }
 
-    /** The same without the owners at some positions. */
+    /** Returns a mapping without the owners at the dropped positions; later owners move up. */
     JoinedOwners without(BitSet dropped) {
         int[] moved = new int[count() + 1];
         for (int owner = 0; owner < count(); owner++) {
@@ -120,7 +130,7 @@ final class JoinedOwners {
         return joined;
     }
 
-    /** Joins a column whose values are other owners. */
+    /** Joins a column whose values are positions of other owners, such as each span's resource. */
     int[] references(Function<TraceTable, int[]> ofFragment, JoinedOwners others) {
         int[] joined = new int[count()];
         for (int p = 0; p < fragments.size(); p++) {
@@ -150,7 +160,10 @@ final class JoinedOwners {
         return new StringColumn(joined, values.texts.strings());
     }
 
-    /** As {@link TraceTable#attribute}. */
+    /**
+     * Joins the column of an attribute; null if no owner has it, as for {@link
+     * TraceTable#attribute}.
+     */
     AttributeColumn attribute(AttributeScope scope, String key) {
         Values values = new Values();
         byte[] types = new byte[count()];

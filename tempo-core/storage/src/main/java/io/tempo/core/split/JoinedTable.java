@@ -42,14 +42,17 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The traces of several tables, with the parts of each trace joined as a merge of blocks would:
+ * The traces of several tables, with the fragments of each trace joined as a merge of blocks would:
  * spans follow each other in the order of the tables, repeated spans are left out, and times, root,
  * services and span tree are those of the whole trace. Traces ascend by id. A column is read from
  * the tables when it is first needed. Not thread-safe.
  */
 public final class JoinedTable implements TraceTable {
 
-    /** Heap bytes of a span's joined columns, beside those of its part. */
+    /**
+     * The estimated heap bytes of a span's joined columns, in addition to the columns of its
+     * fragment.
+     */
     private static final long SPAN_BYTES = 100;
 
     private static final int STATUS_ERROR = 2;
@@ -59,10 +62,13 @@ public final class JoinedTable implements TraceTable {
     private final boolean keepsRepeats;
     private final TraceIds ids;
 
-    /** For each part, the position here of each of its traces. */
+    /** For each table of fragments, the position of each of its traces in this table. */
     private final int[][] traces;
 
-    /** The tables that these parts were selected from, which count the bytes of all selections. */
+    /**
+     * The tables from which the fragments were selected. They count the bytes that all their
+     * selections read.
+     */
     private final List<TraceTable> origins;
 
     private final Map<AttributeScope, JoinedOwners> owners = new EnumMap<>(AttributeScope.class);
@@ -100,7 +106,7 @@ public final class JoinedTable implements TraceTable {
                         .toArray(int[][]::new);
     }
 
-    /** The ids of a table whose traces ascend. */
+    /** The trace ids of a table whose traces ascend by id. */
     public static TraceIds idsOf(TraceTable table) {
         TraceIds.Builder ids = new TraceIds.Builder();
         for (int trace = 0; trace < table.traceCount(); trace++) {
@@ -116,11 +122,11 @@ public final class JoinedTable implements TraceTable {
     }
 
     /**
-     * The traces of which some part passes a test. Cheaper than a test of this table, which reads
-     * the ids of all spans.
+     * Selects the traces of which some fragment passes a test. This is cheaper than testing the
+     * joined table, which reads the ids of all spans.
      *
-     * @param columns what the test reads
-     * @param test finds traces of a part's table
+     * @param columns the columns that the test reads
+     * @param test finds the passing traces in one table of fragments
      */
     public JoinedTable whereAnyFragment(
             Collection<TableColumn> columns, Function<TraceTable, BitSet> test) {
@@ -316,7 +322,10 @@ public final class JoinedTable implements TraceTable {
         };
     }
 
-    /** Of several roots, the one that came last counts. */
+    /**
+     * Joins the column of the root's name or service. If several fragments have a root, the last
+     * one counts.
+     */
     private StringColumn ofRoots(StringField field) {
         readFragmentsAhead(List.of(StringField.TRACE_ROOT_NAME, StringField.TRACE_ROOT_SERVICE));
         ByteDictionary texts = new ByteDictionary();
@@ -388,7 +397,10 @@ public final class JoinedTable implements TraceTable {
         return fragments.stream().mapToLong(fragment -> fragment.memoryBytes(allAttributes)).sum();
     }
 
-    /** As {@link #memoryBytes}, by the true number of spans, which this reads. */
+    /**
+     * Estimates heap bytes as {@link #memoryBytes} does, and adds the joined columns for the true
+     * number of spans, which this method reads.
+     */
     long measuredBytes(boolean allAttributes) {
         readFragmentsAhead(List.of(TableColumn.Derived.STRUCTURE));
         long spans = fragments.stream().mapToLong(TraceTable::spanCount).sum();
@@ -405,7 +417,7 @@ public final class JoinedTable implements TraceTable {
         readFragmentsAhead(columns.stream().flatMap(JoinedTable::sourcesOf).toList());
     }
 
-    /** The columns of the parts from which a joined one is made. */
+    /** The columns of the fragments from which a joined column is made. */
     private static Stream<TableColumn> sourcesOf(TableColumn column) {
         return switch (column) {
             case TableColumn.Derived.STRUCTURE ->

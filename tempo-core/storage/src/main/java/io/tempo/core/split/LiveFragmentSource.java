@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Spans in memory. It holds them only while it reads, so that ingest can take them back. */
+/**
+ * Spans in memory as a source of fragments. The source holds the spans only while it reads them, so
+ * that ingest can evict them.
+ */
 record LiveFragmentSource(LivePart part) implements FragmentSource {
     @Override
     public Bounds times() {

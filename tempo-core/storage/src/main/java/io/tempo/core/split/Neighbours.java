@@ -16,17 +16,26 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** The blocks next to a block in time, and the traces that it shares with them. */
+/**
+ * Finds the blocks that are next to a block in time, and the traces that the block shares with
+ * them.
+ */
 public final class Neighbours {
 
     private static final int MAX_BLOCKS = 256;
 
-    /** Times the traces of the block itself, so that the cost follows its size. */
+    /**
+     * No further neighbour is added once the neighbours have this many times the traces of the
+     * block itself, so that the cost of comparing follows the block's size.
+     */
     private static final int MAX_TRACES_FACTOR = 6;
 
     private Neighbours() {}
 
-    /** The nearest of some blocks, without those that the block replaces. */
+    /**
+     * The blocks of {@code all} that are nearest to a block in time, nearest first. Blocks that it
+     * replaces are left out.
+     */
     public static List<BlockMeta> of(BlockMeta block, List<BlockMeta> all) {
         Bounds times = FragmentSource.timesOf(block);
         Set<UUID> own = new HashSet<>(block.replaces());
@@ -57,9 +66,10 @@ public final class Neighbours {
     }
 
     /**
-     * The traces of a block that have a part in a neighbour which can be read.
+     * The traces of a block that also have a fragment in one of its neighbours. Neighbours that
+     * cannot be read are skipped.
      *
-     * @return none if they have more than {@code maxFragments} parts
+     * @return no traces if they have more than {@code maxFragments} fragments
      * @throws IOException if the thread is interrupted
      */
     public static TraceIds sharedTraces(

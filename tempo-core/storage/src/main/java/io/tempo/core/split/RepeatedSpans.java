@@ -17,14 +17,14 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Finds spans that were sent twice and are in several parts of a trace. As in a merge, a repeat has
- * the id, the kind and the content of an earlier span. Content is read only of traces in which an
- * id and a kind repeat.
+ * Finds spans that were sent twice and so are in several fragments of a trace. As in a merge, a
+ * repeat has the id, the kind and the content of an earlier span. Content is read only for traces
+ * in which two spans have the same id and kind.
  */
 final class RepeatedSpans {
     private RepeatedSpans() {}
 
-    /** The repeats among the spans of a table that still has them. */
+    /** The positions of the repeated spans in a joined table that has kept its repeats. */
     static BitSet in(JoinedTable table) {
         BitSet repeats = new BitSet();
         int[] traces = suspects(table);
@@ -64,7 +64,10 @@ final class RepeatedSpans {
         return false;
     }
 
-    /** 64 bits of each span. Equal texts have equal ids in a joined column. */
+    /**
+     * A 64-bit hash of the content of each span. Texts are hashed by their ids, since equal texts
+     * have equal ids in a joined column.
+     */
     private static long[] fingerprints(TraceTable table) {
         long[] spans = ofAttributes(table, AttributeScope.SPAN, table.spanCount());
         mix(

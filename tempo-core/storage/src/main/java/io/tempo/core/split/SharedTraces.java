@@ -10,17 +10,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The traces that a block shares with others. That never changes, so it is cached with the block's
- * columns.
+ * The traces that a block shares with other blocks. Blocks never change, so this is cached with the
+ * block's columns.
  *
- * @param compared the blocks for which this is known
- * @param byBlock only those that share any
+ * @param compared the blocks that the block has been compared with
+ * @param byBlock the shared traces, only for the blocks that share any
  */
 record SharedTraces(Set<BlockIdentity> compared, Map<BlockIdentity, TraceIds> byBlock) {
 
     static final SharedTraces UNKNOWN = new SharedTraces(Set.of(), Map.of());
 
-    /** Empty if that block was not compared. */
+    /** The traces that are shared with a block; empty if that block was not compared. */
     Optional<TraceIds> with(BlockIdentity block) {
         return compared.contains(block)
                 ? Optional.of(byBlock.getOrDefault(block, TraceIds.NONE))

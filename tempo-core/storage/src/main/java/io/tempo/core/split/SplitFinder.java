@@ -29,24 +29,31 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
- * Finds the traces that have parts in several places. Two blocks are compared once, and the result
- * is cached ({@link SharedTraces}). The ids of the other places are <em>listed</em>: range by range
- * they fill a hash table, which is probed with the {@link Fingerprints} of all places. Each run of
- * ids is read once, and a few of each place are in memory at a time. For one use by one thread.
+ * Finds the traces that have fragments in several sources, by comparing the sources' trace ids.
+ *
+ * <p>Two blocks are compared only once, and the result is cached ({@link SharedTraces}). Of each
+ * pair of sources without a cached result, at least one is <em>listed</em>: range by range, its ids
+ * fill a hash table, which is probed with the {@link Fingerprints} of all sources. Each run of ids
+ * is read once, and only a few runs of each source are in memory at a time. For one use by one
+ * thread.
  */
 public final class SplitFinder {
 
-    /** A table has about so many ids, and fits the processor's cache. */
+    /** One hash table gets about this many ids, so that it fits the processor's cache. */
     private static final int TABLE_IDS = 32_768;
 
-    /** Of a table, for a small place. Fewer ids would often end the range early. */
+    /**
+     * Even a small source may add this many ids to a hash table. With fewer, it would often end the
+     * table's range of ids early.
+     */
     private static final int LEAST_SHARE = 256;
 
     private static final int SET_BYTES = 48;
 
     /**
-     * The pairs of a long trace grow with the square of its parts. They are kept for the cache only
-     * up to so many ids for each part, or {@link #FEW_PAIRED_IDS} in all.
+     * The pairs of sources that share a long trace grow with the square of its fragments. The
+     * shared ids are therefore kept for the cache only up to this many for each fragment, or {@link
+     * #FEW_PAIRED_IDS} in all if that is more.
      */
     private static final int MAX_PAIRS_PER_PART = 4;
 
@@ -64,33 +71,39 @@ public final class SplitFinder {
     private boolean keepsPairs = true;
 
     /**
-     * The split traces.
+     * The split traces that were found.
      *
-     * @param bySource those of each place, in the order of the places
-     * @param isCut whether the limit was reached, so that no traces are named
-     * @param failures of places that could not be read, whose parts may be missing
+     * @param bySource the split traces of each source, in the order of the sources
+     * @param isCut whether the limit of fragments was exceeded, in which case no traces are named
+     * @param failures the errors of sources that could not be read, whose fragments may be missing
      */
     public record Found(List<TraceIds> bySource, boolean isCut, List<Exception> failures) {}
 
-    /** A place, and what is known of it. */
+    /** One source of the comparison, with its progress and its results. */
     private static final class Side {
         final FragmentSource source;
         final boolean isTarget;
         int runs;
         int nextRun;
 
-        /** The runs that were read and not yet compared: ids if it is listed, else fingerprints. */
+        /**
+         * The runs that were read and not yet compared: as ids if the source is listed, else as
+         * fingerprints.
+         */
         final Deque<TraceIds> ids = new ArrayDeque<>();
 
         final Deque<Fingerprints> fingerprints = new ArrayDeque<>();
 
-        /** In the first of {@link #ids}. */
+        /** The position of the next id to compare in the first run of {@link #ids}. */
         int position;
 
-        /** For the cache: the traces that it shares with each side of a higher rank. */
+        /**
+         * The traces that this source shares with each source of a higher rank, collected for the
+         * cache.
+         */
         final Map<Side, List<TraceIds>> shared = new HashMap<>();
 
-        /** Its split traces, and further sets that are not merged into them yet. */
+        /** The split traces of this source, and further sets of them that are not merged in yet. */
         TraceIds split = TraceIds.NONE;
 
         final List<TraceIds> unmerged = new ArrayList<>();
@@ -98,7 +111,10 @@ public final class SplitFinder {
 
         SharedTraces cached = SharedTraces.UNKNOWN;
 
-        /** Its position among the listed sides, each of which is compared with the later ones. */
+        /**
+         * The position of this source among the listed ones, each of which is compared with all of
+         * a higher rank. A source that is not listed has the highest rank.
+         */
         int rank = Integer.MAX_VALUE;
 
         volatile boolean hasFailed;
@@ -112,12 +128,15 @@ public final class SplitFinder {
             return rank < Integer.MAX_VALUE;
         }
 
-        /** Whether it has fewer runs in memory than these, and more to read. */
+        /** Whether this source has fewer than {@code count} runs in memory, and more to read. */
         boolean needsRuns(int count) {
             return ids.size() + fingerprints.size() < count && nextRun < runs && !hasFailed;
         }
 
-        /** Removes and returns the ids up to one, which is in the first run or before it. */
+        /**
+         * Removes and returns the ids up to and including {@code last}, which must not be greater
+         * than the last id of the first run.
+         */
         TraceIds takeUpTo(TraceId last) {
             TraceIds run = ids.element();
             int found = run.indexOf(last);
@@ -139,7 +158,10 @@ public final class SplitFinder {
             return other.block().flatMap(block -> cached.with(block.identity()));
         }
 
-        /** Places that are no blocks come first, then small blocks that were never listed. */
+        /**
+         * Orders the sources for listing, lowest first: sources that are not blocks, then blocks
+         * without a cached result, then the other blocks; small blocks before large ones.
+         */
         long listingCost() {
             return block().map(
                             block ->
@@ -156,9 +178,10 @@ public final class SplitFinder {
     }
 
     /**
-     * Finds the traces that have a part in one of the first {@code targets} places, and in another.
+     * Finds the traces that have a fragment in one of the first {@code targets} sources, and a
+     * fragment in another source.
      *
-     * @param maxFragments the search ends when more parts have been found
+     * @param maxFragments the search ends when more fragments have been found
      * @param gate is told of waits for reads, and of the memory for the result
      * @throws CancellationException once {@code cancelled} is true
      * @throws IOException if the thread is interrupted
@@ -204,7 +227,10 @@ public final class SplitFinder {
         }
     }
 
-    /** Ids are spread evenly, so when one place needs its next run, others soon will. */
+    /**
+     * Reads further runs of all sources that have fewer than two in memory. Ids are spread evenly,
+     * so when one source needs its next run, the others soon will.
+     */
     private void readAhead() throws IOException {
         read(
                 sides.stream().filter(side -> side.needsRuns(2)).toList(),
@@ -236,7 +262,10 @@ public final class SplitFinder {
         return runs.values();
     }
 
-    /** Takes what is cached, and lists one side of each other pair that matters. */
+    /**
+     * Adds the cached results, and chooses the sources to list: at least one of each pair that
+     * includes a target and has no cached result.
+     */
     private List<Side> chooseListed() {
         List<Side> cheapest =
                 sides.stream()
@@ -254,7 +283,8 @@ public final class SplitFinder {
                     Optional<TraceIds> known =
                             side.cachedWith(other).or(() -> other.cachedWith(side));
                     known.ifPresent(traces -> add(side, other, traces));
-                    // A new neighbour of old targets is listed once, instead of each of them.
+                    // If a new block is next to targets with cached results, only the new block is
+                    // listed.
                     Side chosen =
                             side.cached.compared().isEmpty() || !other.cached.compared().isEmpty()
                                     ? side
@@ -269,7 +299,7 @@ public final class SplitFinder {
         return listed;
     }
 
-    /** Compares the lowest ids that some listed sides have left. */
+    /** Compares the next range of ids: the lowest ids that the open listed sources have left. */
     private void compareRange(List<Side> open) throws IOException {
         double total =
                 open.stream()
@@ -372,7 +402,10 @@ public final class SplitFinder {
         }
     }
 
-    /** Reads side by side. A place that fails is noted, and not read again. */
+    /**
+     * Runs a read for each of some sources in parallel. A source that fails is recorded in {@link
+     * #failures}, and is not read again.
+     */
     private void read(List<Side> some, Concurrently.Work<Side> work) throws IOException {
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("the search for split traces was cancelled");

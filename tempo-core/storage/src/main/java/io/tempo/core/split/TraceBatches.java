@@ -24,21 +24,28 @@ import java.util.stream.IntStream;
  * one thread.
  */
 public final class TraceBatches {
-    /** Heap bytes of a batch with more than one trace, at most. */
+    /** The most heap bytes that a batch of more than one trace may take. */
     public static final long MAX_BYTES = 48 << 20;
 
-    /** The times of traces take at most this part of the bytes of their spans. */
+    /**
+     * The times of traces are assumed to take at most this fraction (1/n) of the bytes of their
+     * spans. A batch whose times alone could exceed {@link #MAX_BYTES} is divided before they are
+     * read.
+     */
     private static final int TIMES_PART = 16;
 
-    /** The traces of which a place has a part. */
+    /** A source, and the traces of which it has a fragment. */
     public record Share(FragmentReader source, TraceIds traces) {}
 
     /** Takes the batches, in the order of their ids. */
     public interface Visitor {
-        /** Whether it reads all attributes, and not some columns. */
+        /** Whether the visitor reads all attributes, and not only some columns. */
         boolean needsAttributes();
 
-        /** The batch before is garbage now. Returns the gate for the reads of the next one. */
+        /**
+         * Called before each batch, when the previous batch is no longer in use. Returns the gate
+         * for the reads of the next batch.
+         */
         default ReadGate nextBatch() {
             return ReadGate.OPEN;
         }
@@ -65,7 +72,7 @@ public final class TraceBatches {
      * @param maxTraceBytes heap bytes that a single trace may take
      */
     public TraceBatches(List<Share> shares, long maxTraceBytes, BooleanSupplier cancelled) {
-        // Parts are joined in the order of their arrival.
+        // Fragments are joined in the order of their arrival.
         this.shares =
                 shares.stream()
                         .sorted(Comparator.comparingLong(share -> share.source.times().max()))
@@ -74,7 +81,7 @@ public final class TraceBatches {
         this.cancelled = cancelled;
     }
 
-    /** The shares of places, given the traces of each in the same order. */
+    /** Pairs each source with its traces; both lists have the same order. */
     public static List<Share> shares(
             List<? extends FragmentReader> sources, List<TraceIds> traces) {
         return IntStream.range(0, sources.size())
@@ -86,7 +93,7 @@ public final class TraceBatches {
      * Visits all batches.
      *
      * @throws CancellationException once {@code cancelled} is true
-     * @throws IOException if a place cannot be read
+     * @throws IOException if a source cannot be read
      */
     public void forEach(Visitor visitor) throws IOException {
         try {
@@ -119,7 +126,10 @@ public final class TraceBatches {
         }
     }
 
-    /** Returns null if the traces are done. */
+    /**
+     * Visits some traces as one batch and returns null, or returns how to divide them if they are
+     * too large.
+     */
     private Division visitOrDivide(TraceIds traces, boolean areWanted, Visitor visitor)
             throws IOException {
         if (cancelled.getAsBoolean()) {
@@ -134,11 +144,11 @@ public final class TraceBatches {
         long limit = isSingle ? maxTraceBytes : Math.min(MAX_BYTES, maxTraceBytes);
         long bytes = table.memoryBytes(visitor.needsAttributes());
         if (bytes <= limit || isSingle) {
-            // That was an estimate for average traces, and split ones tend to be large.
+            // The first estimate assumes average traces, and split traces tend to be large.
             bytes = table.measuredBytes(visitor.needsAttributes());
         }
         if (bytes > limit) {
-            // With some room, so that uneven pieces are not divided again.
+            // The pieces get some spare room, so that uneven ones are not divided again.
             return new Division(
                     JoinedTable.idsOf(table), true, Math.ceilDiv(bytes + bytes / 4, limit));
         }

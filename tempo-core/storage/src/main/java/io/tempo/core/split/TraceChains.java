@@ -13,14 +13,14 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /**
- * Says where the other parts of a trace can be: in the places that are {@linkplain
- * FragmentSource#areNear near} one with a part, then in those near these, and so on until no part
- * is added.
+ * Says where the other fragments of a trace can be: in the sources that are {@linkplain
+ * FragmentSource#areNear near} a source with a fragment, then in the sources near each fragment
+ * found there, and so on until no fragment is added.
  *
- * <p>It reads nothing itself. The caller looks up what {@link #next} returns, reports the parts
- * with {@link #add}, and repeats this until {@code next} is empty. Not thread-safe.
+ * <p>This class reads nothing itself. The caller looks up what {@link #next} returns, reports the
+ * fragments with {@link #add}, and repeats this until {@code next} is empty. Not thread-safe.
  *
- * @param <P> identifies a place; used as a map key
+ * @param <P> identifies a source; used as a map key
  */
 public final class TraceChains<P> {
     private final List<P> candidates;
@@ -31,16 +31,19 @@ public final class TraceChains<P> {
     private final Map<P, TraceIds> asked = new HashMap<>();
 
     /**
-     * Begins without any part.
+     * Begins without any fragment.
      *
-     * @param candidates the places that have not been searched for the traces yet
-     * @param times of a place's spans, in unix nanoseconds
+     * @param candidates the sources that have not been searched for the traces yet
+     * @param times of a source's spans, in unix nanoseconds
      */
     public TraceChains(Collection<P> candidates, Function<P, Bounds> times) {
         this(candidates, times, FragmentSource::areNear);
     }
 
-    /** Likewise, with another test of two places' times. */
+    /**
+     * Begins without any fragment; {@code areNear} decides from the times of two sources whether a
+     * chain leads from one to the other.
+     */
     public TraceChains(
             Collection<P> candidates,
             Function<P, Bounds> times,
@@ -50,7 +53,7 @@ public final class TraceChains<P> {
         this.times = times;
     }
 
-    /** Notes that a place, which need not be a candidate, has parts of some traces. */
+    /** Notes that a source, which need not be a candidate, has fragments of some traces. */
     public void add(P source, TraceIds traces) {
         if (!traces.isEmpty()) {
             fragments.merge(source, traces, (a, b) -> a.union(b));
@@ -58,7 +61,7 @@ public final class TraceChains<P> {
         }
     }
 
-    /** The traces to look for next, by place. No place is asked for a trace twice. */
+    /** The traces to look for next, by source. No source is asked for a trace twice. */
     public Map<P, TraceIds> next() {
         Map<P, TraceIds> lookups = new LinkedHashMap<>();
         for (P source : candidates) {
@@ -84,7 +87,7 @@ public final class TraceChains<P> {
                         .toList());
     }
 
-    /** All parts that were added, by place. */
+    /** All fragments that were added, by source. */
     public Map<P, TraceIds> fragments() {
         return Collections.unmodifiableMap(fragments);
     }

@@ -1,6 +1,7 @@
 /**
- * Split traces: those with parts in several blocks or pieces of recent data. {@link
- * io.tempo.core.split.SplitFinder} finds them, and {@link io.tempo.core.split.TraceBatches} reads
- * them as tables of whole traces. Queries, redaction and retention share this; it knows no query.
+ * Finds and joins split traces, which have fragments in several blocks or pieces of recent data.
+ * {@link io.tempo.core.split.SplitFinder} finds them, and {@link io.tempo.core.split.TraceBatches}
+ * reads them as tables of whole traces. Queries, redaction and retention share this package, which
+ * knows nothing of TraceQL.
  */
 package io.tempo.core.split;

@@ -7,20 +7,25 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * What a call goes to, as its caller names it: a value of TraceQL's {@code span:callTarget}.
+ * The target of a call as its caller names it, which is the value of TraceQL's {@code
+ * span:callTarget}.
  *
- * @param name of the {@linkplain io.tempo.core.names.Dependencies dependency}; "" if not known
+ * @param name the name of the {@linkplain io.tempo.core.names.Dependencies dependency}; "" if it is
+ *     not known
  * @param rpcService the interface of a remote procedure call; "" for other calls
  */
 public record CallTarget(Kind kind, String name, String rpcService) {
 
-    /** Whether spans answer a call, and if not, what does. */
+    /**
+     * What answers a call: a service that sends spans, or else a database or another external
+     * system.
+     */
     public enum Kind {
         SERVICE,
         DATABASE,
         EXTERNAL;
 
-        /** The value in queries and answers. */
+        /** The kind as queries and answers spell it, such as {@code database}. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -55,7 +60,10 @@ public record CallTarget(Kind kind, String name, String rpcService) {
                 names.length > 1 ? names[1] : "");
     }
 
-    /** Such as {@code database:postgresql db-1/orders} or {@code service:stock:8080#shop.Stock}. */
+    /**
+     * The target as text, such as {@code database:postgresql db-1/orders} or {@code
+     * service:stock:8080#shop.Stock}.
+     */
     public String text() {
         return kind.word()
                 + ':'

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Computes TraceQL's {@code span:callTarget} and {@code span:callOutcome}, in time linear in the
- * spans. One span stands for each call:
+ * spans. Each call is represented by exactly one span, which is one of these:
  *
  * <ul>
  *   <li>a span whose parent has another service. The call has the worse outcome of its two ends;
@@ -34,7 +34,7 @@ public final class Calls {
     /** The TraceQL condition for the spans that stand for calls. */
     public static final String CONDITION = "span:callTarget != \"\"";
 
-    /** The columns that are usually read, beside those that tell each span's parent. */
+    /** The columns that are usually read, in addition to those that tell each span's parent. */
     public static final List<TableColumn> COLUMNS =
             Stream.of(
                             List.of(NumberField.SPAN_KIND, StringField.SPAN_OUTCOME),
@@ -94,7 +94,10 @@ public final class Calls {
         return targets;
     }
 
-    /** For each span, the outcome of its call; its own if it stands for none. */
+    /**
+     * For each span, the outcome of the call that it stands for, or the span's own outcome if it
+     * stands for no call.
+     */
     public StringColumn outcomes() {
         return outcomes;
     }
@@ -106,7 +109,8 @@ public final class Calls {
         for (int span = 0; span < parents.length; span++) {
             int own = services.idOf(span);
             entries[span] = parents[span] >= 0 && services.idOf(parents[span]) != own;
-            // The logs of a process may name another service than its spans do.
+            // A logged exception is no call, although the logs of a process may name another
+            // service than its spans do.
             if (entries[span] && kinds[span] == SpanKind.INTERNAL.code()) {
                 entries[span] = !LoggedExceptions.spansOf(table).test(span);
             }
@@ -123,7 +127,10 @@ public final class Calls {
                 : span;
     }
 
-    /** Marks the spans above one, up to where their service was entered. */
+    /**
+     * Sets flags in {@link #below} for the ancestors of a span, up to the span at which their
+     * service was entered.
+     */
     private void markAbove(int span, int flags) {
         int at = parents[span];
         while (at >= 0 && (below[at] & flags) != flags) {
@@ -142,7 +149,8 @@ public final class Calls {
         if (!entersService[span]) {
             return NameList.NONE;
         }
-        // A producer names its broker, which is no address of the consumer.
+        // Only a client span names the target. A producer names its broker, which is not the
+        // consumer's address.
         return is(parents[span], SpanKind.CLIENT)
                 ? reader.idOf(parents[span], true)
                 : reader.someService;

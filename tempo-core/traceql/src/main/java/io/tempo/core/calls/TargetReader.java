@@ -10,7 +10,10 @@ import io.tempo.core.names.NameList;
 import java.util.function.IntBinaryOperator;
 import java.util.function.IntUnaryOperator;
 
-/** Numbers the {@link CallTarget}s that the spans of a table name. Not thread-safe. */
+/**
+ * Reads the {@link CallTarget}s that the spans of a table name, and gives each distinct target an
+ * id. Not thread-safe.
+ */
 final class TargetReader {
 
     private final NameList names = new NameList();
@@ -18,7 +21,7 @@ final class TargetReader {
     /** The id for an answered call whose caller names no target. */
     final int someService = names.idOf(new CallTarget(CallTarget.Kind.SERVICE, "", "").text());
 
-    /** Likewise for one that no span answers. */
+    /** The id for a call that no span answers and whose caller names no target. */
     final int unknown = names.idOf(new CallTarget(CallTarget.Kind.EXTERNAL, "", "").text());
 
     private final IntBinaryOperator services = targetsOf(CallTarget.Kind.SERVICE);

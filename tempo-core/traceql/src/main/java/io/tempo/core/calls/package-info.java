@@ -1,5 +1,5 @@
 /**
- * Finds the calls among spans, for the service map: what each one calls, and how it ended. Rollups
- * store the results, so other rules need a new version of them.
+ * Finds the calls among spans, for the service map: what each call goes to, and how it ended.
+ * Rollups store the results, so a change to these rules needs a new version of the rollups.
  */
 package io.tempo.core.calls;

@@ -17,16 +17,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Tells the traces that are no requests, since nobody asked for them: a lone call or connection, as
- * when a worker polls its queue or a pool reconnects. A call from a browser or a phone is a
- * request, also if no server answers it. Allocates nothing for a span. Not thread-safe.
+ * Recognizes background traces, which are not requests because nobody asked for them. Such a trace
+ * is a lone call or connection, as when a worker polls its queue or a pool reconnects. A call from
+ * a browser or a phone is a request, even if no server answers it. Allocates nothing for a span.
+ * Not thread-safe.
  */
 public final class Background {
 
     private static final Pattern CONNECTION =
             Pattern.compile("(?i)(.*[. :_-])?(re)?connect(ion)?|dns[. ]\\w+|tls[. ]handshake");
 
-    /** Resources of browsers and phones have one of these, or one of the languages. */
+    /**
+     * A resource is a browser or a phone if it has one of these attributes, or if its SDK's
+     * language is one of {@link #DEVICE_LANGUAGES}.
+     */
     private static final List<String> DEVICE_KEYS =
             List.of("browser.language", "browser.platform", "device.model.identifier", "device.id");
 
@@ -34,7 +38,7 @@ public final class Background {
 
     private static final List<String> DEVICE_LANGUAGES = List.of("webjs", "swift", "dart");
 
-    /** The columns that tell devices. */
+    /** The columns that tell whether a resource is a browser or a phone. */
     static final List<TableColumn> COLUMNS =
             Stream.concat(DEVICE_KEYS.stream(), Stream.of(LANGUAGE))
                     .<TableColumn>map(
@@ -71,8 +75,9 @@ public final class Background {
     }
 
     /**
-     * Whether a trace, by its position in the table, has a root, and only calls and connections of
-     * one process. One library often wraps another, so these may be several.
+     * Whether a trace, by its position in the table, is a background trace: it has a root, and only
+     * calls and connections of one process that is no browser or phone. There may be several such
+     * spans, since one library often wraps another.
      */
     public boolean isTrace(int trace) {
         int first = -1;

@@ -19,18 +19,31 @@ import java.util.regex.Pattern;
 /**
  * Finds the {@link Outcome} of a request, and the span that made it fail. A request failed if an
  * error {@linkplain ErrorPropagation reached} its root, or else the consumer of one of its
- * messages. A span in which an error began is an <em>origin</em>; the cause is one of these. {@link
- * HandledExceptions} are origins too, and never decide whether a request failed.
+ * messages.
+ *
+ * <p>A span in which an error began is an <em>origin</em>, and the cause is one of the origins. For
+ * example, if a query fails and its service therefore answers the root's call with an error that
+ * the root passes on, the query is the cause. {@link HandledExceptions} are origins too, but never
+ * decide whether a request failed.
  */
 final class Cause {
 
-    /** A response that is streamed has its status before its errors. */
+    /**
+     * Matches the names of spans that stream a response. Such a response sends its status before
+     * its errors occur.
+     */
     private static final Pattern STREAM = Pattern.compile("(?<![a-zA-Z])stream|Stream");
 
-    /** Node.js rounds the start of a span to milliseconds. */
+    /**
+     * The tolerance when times are compared, because Node.js rounds the start of a span to
+     * milliseconds.
+     */
     private static final long ROUNDING_NANOS = 1_000_000;
 
-    /** Work that ends in this last part of a call that timed out has noticed the deadline. */
+    /**
+     * Work that ends within this last fraction (1/n) of a call that timed out is taken to have
+     * ended because of the deadline.
+     */
     private static final int DEADLINE_PART = 20;
 
     private final SpanTree tree;
@@ -45,7 +58,7 @@ final class Cause {
     private int cause = NONE;
     private Verdict.Reach reach = Verdict.Reach.OTHER;
 
-    /** Null if no span has failed. */
+    /** How the errors travelled up the trace; null if no span has failed. */
     private final ErrorPropagation propagation;
 
     Cause(SpanTree tree, SpanTexts texts) {
@@ -86,18 +99,22 @@ final class Cause {
         return outcome;
     }
 
-    /** The span that the error of the cause reached, which made the request fail. */
+    /** Which kind of span the error of the cause reached, so that the request failed. */
     Verdict.Reach reach() {
         return reach;
     }
 
-    /** The cause; {@link SpanTree#NONE} unless the request failed, was refused or was cancelled. */
+    /**
+     * The span that is the cause; {@link SpanTree#NONE} unless the request failed, was refused or
+     * was cancelled.
+     */
     int span() {
         return cause;
     }
 
     /**
-     * All origins; apart from the cause, earliest first, and then the rows of logged exceptions.
+     * All origins. Apart from the cause, the spans come earliest first, followed by the rows of
+     * logged exceptions.
      */
     Set<Integer> origins() {
         return origins;
@@ -108,7 +125,10 @@ final class Cause {
         return uncertain.contains(origin);
     }
 
-    /** The span that still ran when an origin gave up; {@link SpanTree#NONE} if there is none. */
+    /**
+     * The span that was still running when an origin gave up waiting; {@link SpanTree#NONE} if
+     * there is none.
+     */
     int awaitedBy(int origin) {
         return awaited.getOrDefault(origin, NONE);
     }
@@ -136,7 +156,8 @@ final class Cause {
             judge(failed.getFirst());
             return;
         }
-        // A proxy only hands on the response of its one call.
+        // A proxy only hands on the response of its one call, so follow a chain of single calls
+        // down.
         for (int[] tops = tree.roots();
                 tops.length == 1 && !tree.is(tops[0], SpanKind.PRODUCER);
                 tops = propagation.callsOf(tops[0])) {
@@ -149,8 +170,9 @@ final class Cause {
     }
 
     /**
-     * A successful response proves that a failed call was handled. It proves nothing if the error
-     * also left an operation of the service itself, or if errors travel in the body.
+     * Judges a failure below a span that answered with success. A successful response proves that a
+     * failed call was handled. It proves nothing if the error also left an operation of the service
+     * itself, or if errors travel in the response's body, as in GraphQL.
      */
     private void judgeSuccess(int responder, Failure failure) {
         Failure top = failure;
@@ -161,7 +183,8 @@ final class Cause {
         }
         int span = top.span();
         if (tree.isOutgoing(span) || isConsumer(span)) {
-            // Nobody waited for a call that ran mostly after the response.
+            // Nobody waited for a call that ran mostly after the response, so the response says
+            // nothing about it.
             if (tree.end(span) - tree.end(responder)
                     > Math.max(ROUNDING_NANOS, tree.duration(span) / 2)) {
                 outcome = Outcome.UNDECIDED;
@@ -182,11 +205,15 @@ final class Cause {
         }
     }
 
-    /** The root's response says nothing about consumers, or about work that began after it. */
+    /**
+     * Judges the errors of consumers, and of work that began after the root ended. The root's
+     * response says nothing about either.
+     */
     private void judgeLaterWork() {
         int root = tree.roots()[0];
         for (int parent : tree.spans()) {
-            // Its later call may only have recorded the failure.
+            // The consumer went on after an error, but its later call may only have recorded the
+            // failure.
             if (cause == NONE
                     && tree.is(parent, SpanKind.CONSUMER)
                     && propagation.passedOver(parent)
@@ -215,7 +242,10 @@ final class Cause {
                 .toList();
     }
 
-    /** Some workers do not set the kind of their spans. */
+    /**
+     * Whether a span processes a message. Some workers do not set the kind of their spans, so a new
+     * message id or a producer of another service as parent counts too.
+     */
     private boolean isConsumer(int span) {
         int parent = tree.parent(span);
         return tree.is(span, SpanKind.CONSUMER)
@@ -226,7 +256,10 @@ final class Cause {
                         && !texts.service(span).equals(texts.service(parent)));
     }
 
-    /** Decides on an error that reached a root or a consumer. */
+    /**
+     * Sets the outcome, and the cause if there is one, for an error that reached a root or a
+     * consumer.
+     */
     private void judge(Failure entry) {
         int span = entry.span();
         boolean admitted = tree.hasFailed(span);
@@ -253,8 +286,10 @@ final class Cause {
     }
 
     /**
-     * By the specification, a span without a status has no error, and its events may be about
-     * something that it got over. Some workers report that their job failed only in this way.
+     * Whether the only evidence for a failure, down to its origin, is events of spans without an
+     * error status. By OpenTelemetry's specification such a span has no error, and its events may
+     * be about something that it recovered from. An event such as "job failed" does not count as
+     * weak evidence, because some workers report a failure only in this way.
      */
     private boolean restsOnEvents(Failure entry) {
         for (Failure step = entry; ; step = step.suspects().getFirst()) {
@@ -278,7 +313,9 @@ final class Cause {
     }
 
     /**
-     * Calls that failed beside the blamed one were not handled; cancelled ones are its consequence.
+     * Classifies the calls that failed beside the blamed one and were not handled. A call that was
+     * cancelled or repeats the blamed error is a consequence, and so no origin. Any other is marked
+     * as uncertain.
      */
     private void judgeOtherSuspects(Failure entry) {
         for (Failure step = entry; !step.suspects().isEmpty(); step = step.suspects().getFirst()) {
@@ -293,7 +330,10 @@ final class Cause {
         }
     }
 
-    /** Errors of the work that a time-out abandoned are its consequences, and no origins. */
+    /**
+     * Finds the origins that gave up waiting, and the span that each waited for. Errors of the work
+     * that such a time-out abandoned are its consequences, and are removed from the origins.
+     */
     private void findTimeouts() {
         // Time-outs within others are skipped, so that each span is examined once.
         Set<Integer> examined = new HashSet<>();
@@ -325,7 +365,10 @@ final class Cause {
         }
     }
 
-    /** Java's agent can lose the span of a cancelled call, so the callee's span has no parent. */
+    /**
+     * Whether a root server span has a server span as its direct child. Java's agent can lose the
+     * client span of a cancelled call, which leaves the callee's span without its parent.
+     */
     private boolean lacksClientSpan(int caller) {
         return tree.parent(caller) == NONE
                 && tree.is(caller, SpanKind.SERVER)
@@ -333,12 +376,16 @@ final class Cause {
                         .anyMatch(child -> tree.is(child, SpanKind.SERVER));
     }
 
-    /** The spans below one that had not ended shortly before it did, or were cancelled. */
+    /**
+     * The spans below an origin that were still running shortly before the origin ended, or were
+     * cancelled. Consumers and the spans below them do not count.
+     */
     private Set<Integer> runningAtEndOf(int origin, long slackNanos) {
         Set<Integer> running = new LinkedHashSet<>();
         Set<Integer> detached = new HashSet<>();
         for (int child : tree.children(origin)) {
-            // A server that begins outside of its call has another clock.
+            // A server span that begins outside of its caller's span was timed by a different
+            // clock.
             boolean skewed =
                     tree.is(child, SpanKind.SERVER)
                             && (tree.start(child) < tree.start(origin)

@@ -12,9 +12,11 @@ import java.util.Optional;
  * earlier releases ignore it.
  */
 public enum DetailsHint {
-    /** For clients: the cause, the other errors and the root's status code. */
+    /** The details for clients: the cause, the other errors and the root's status code. */
     CAUSE(new Static.BooleanValue(true)),
-    /** For groups of errors: more errors of a trace, each with a filter that finds it. */
+    /**
+     * The details for groups of errors: more errors of a trace, each with a filter that finds it.
+     */
     ERRORS(new Static.StringValue("errors"));
 
     private static final String NAME = "details";

@@ -20,7 +20,10 @@ import java.util.function.UnaryOperator;
 /** Computes the {@link TraceDetails} of traces of one table. Not thread-safe. */
 public final class DetailsReader {
 
-    /** What to read first. The keys tell where outcomes and texts are. */
+    /**
+     * The columns to read first. The lists of attribute keys tell which further columns have
+     * outcomes and texts.
+     */
     public static final List<TableColumn> COLUMNS =
             List.of(
                     NumberField.SPAN_PARENT_ID,
@@ -40,7 +43,10 @@ public final class DetailsReader {
     private final DetailsHint hint;
     private final SpanTexts texts;
 
-    /** Clients get the short names of services, which depend on the trace that is being read. */
+    /**
+     * Turns a service's full name into the name in the details. Clients get short names, which
+     * depend on the other services of the trace that is being read.
+     */
     private UnaryOperator<String> shown = UnaryOperator.identity();
 
     public DetailsReader(TraceTable table, DetailsHint hint) {
@@ -91,7 +97,10 @@ public final class DetailsReader {
                 });
     }
 
-    /** Of a trace that has at most logged exceptions, whose spans have not arrived. */
+    /**
+     * The details of a trace that is empty, or has only logged exceptions whose spans have not
+     * arrived.
+     */
     private TraceDetails withoutSpans(int trace) {
         int first = table.traceSpanStart()[trace];
         if (first == table.traceSpanStart()[trace + 1]) {
@@ -131,7 +140,7 @@ public final class DetailsReader {
         return texts;
     }
 
-    /** The error that began in a span. */
+    /** Describes the error that began in a span, as a message of the API. */
     TraceCause describe(SpanTree tree, Cause cause, int span, boolean withChain) {
         SpanError own = SpanError.of(tree, texts, span);
         TraceCause.Builder error = own.toProto(hint == DetailsHint.ERRORS);
@@ -197,7 +206,8 @@ public final class DetailsReader {
             request.setStartTimeUnixNano(tree.start(top)).setDurationNanos(tree.duration(top));
         }
         request.setIncomplete(hint != DetailsHint.CAUSE && !tree.isComplete());
-        // Thresholds belong to spans, and a trace shows an error if any failed span was kept.
+        // Sampling thresholds belong to spans, and a trace shows an error if any failed span was
+        // kept. So the failed span with the lowest adjusted count decides.
         double count =
                 Arrays.stream(tree.spans())
                         .filter(span -> hint == DetailsHint.ERRORS && tree.hasFailed(span))

@@ -9,17 +9,26 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The evidence for a cause: what the spans above it say, from the top of the trace down. */
+/**
+ * Collects the evidence for a cause: the error texts of the failed spans from the top of the trace
+ * down to the cause.
+ */
 final class ErrorChain {
 
     private static final int MAX_LENGTH = 10;
 
-    /** A message up to this length that contains a code only puts it into words. */
+    /**
+     * A message up to this length that contains an error's code is taken to only put the code into
+     * words, and so is no reason for it.
+     */
     private static final int SHORT_MESSAGE = 50;
 
     private ErrorChain() {}
 
-    /** Each distinct text once, at the deepest span that has it; empty if there is only one. */
+    /**
+     * Lists each distinct error text once, at the deepest span that has it. The list is empty if
+     * there is only one text.
+     */
     static List<TraceCause> of(SpanTree tree, SpanTexts texts, int cause) {
         Map<String, TraceCause> byText = new LinkedHashMap<>();
         Set<String> codes = new HashSet<>();
@@ -47,8 +56,9 @@ final class ErrorChain {
     }
 
     /**
-     * For an error that has only a code, the nearest message above it in the same service. That of
-     * a bug is about something else.
+     * Finds a reason for an error that has only a code: the nearest message above it in the same
+     * service. The message of a programming error, such as a {@code NullPointerException}, is
+     * skipped unless it repeats the code, because it describes another problem.
      */
     static Optional<String> reasonFor(SpanError bare, List<SpanError> above, SpanTexts texts) {
         return above.stream()

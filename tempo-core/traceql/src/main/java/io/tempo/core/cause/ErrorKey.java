@@ -9,11 +9,11 @@ import io.tempo.core.tempopb.TraceCause;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What tells one error from another.
+ * The fields by which errors are grouped: errors with equal keys count as the same error.
  *
  * @param service the full name, as {@link io.tempo.core.names.Services} has it
- * @param message masked; "" if the span has only a code, or is a time-out, whose words depend on
- *     which side noticed it first
+ * @param message the masked message; "" if the span has only a code, or is a time-out, whose
+ *     wording depends on whether the caller or the callee noticed it first
  */
 public record ErrorKey(
         String service,
@@ -23,7 +23,10 @@ public record ErrorKey(
         String peer,
         String message) {
 
-    /** Stands for the rare messages of an operation that has very many. */
+    /**
+     * The message that stands for all rare messages of an operation that has very many different
+     * ones.
+     */
     public static final String OTHER_MESSAGES = "(other messages)";
 
     /** The one key of all requests that were refused because they match no route. */
@@ -35,7 +38,9 @@ public record ErrorKey(
         return ofMasked(masked(error).build());
     }
 
-    /** An error with the message of its key, and without its span and its times. */
+    /**
+     * Returns a copy of an error with its message masked, and without its span id and its times.
+     */
     static TraceCause.Builder masked(TraceCause error) {
         return error.toBuilder()
                 .setMessage(
@@ -65,7 +70,7 @@ public record ErrorKey(
         return new ErrorKey(service, operation, exceptionType, code, peer, OTHER_MESSAGES);
     }
 
-    /** 16 hexadecimal digits, the same in every process. */
+    /** An id for this key: 16 hexadecimal digits, which are equal in every process. */
     public String id() {
         String text = String.join("\0", service, operation, exceptionType, code, peer, message);
         return Hashing.farmHashFingerprint64().hashString(text, StandardCharsets.UTF_8).toString();

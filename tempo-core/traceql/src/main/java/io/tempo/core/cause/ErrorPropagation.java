@@ -34,24 +34,31 @@ import java.util.stream.Stream;
  *       a refusal, any further call is enough.
  * </ul>
  *
- * <p>Going on is no recovery if a span above then fails without a reason of its own. A span that
- * has a reason of its own passes on only an error that {@linkplain #fits fits} it.
+ * <p>That a span went on after an error is no recovery if a span above it then fails without a
+ * reason of its own. A span that has a reason of its own passes on only an error that {@linkplain
+ * #fits fits} it.
  */
 final class ErrorPropagation {
 
-    /** Calls that follow an error without making up for it. */
+    /**
+     * Matches the names of calls that clean up after an error, such as a rollback. Their success is
+     * no recovery from the error.
+     */
     private static final Pattern CLEANUP =
             Pattern.compile("(?i)rollback|\\b(abort|close|release|unlock)\\b");
 
-    /** How a consumer tells its queue what became of a message. */
+    /** Matches the names of calls by which a consumer tells its queue what became of a message. */
     private static final Pattern SETTLEMENT =
             Pattern.compile(
                     "(?i)\\b(n?ack|settle|fail|reject|abandon|delay|retry|requeue|dlq|dead.?letter)\\b");
 
-    /** Parallel calls that end within this time have failed together. */
+    /** Parallel calls that end within this time of each other are taken to have ended together. */
     private static final long TOGETHER_NANOS = 5_000_000;
 
-    /** Bounds the work for a deep trace with many errors. */
+    /**
+     * The most ancestors or siblings of a span that are examined, which bounds the work for a large
+     * trace with many errors.
+     */
     static final int MAX_DEPTH = 200;
 
     private final SpanTree tree;
@@ -63,7 +70,10 @@ final class ErrorPropagation {
      */
     private final Map<Integer, Failure> passedOver = new HashMap<>();
 
-    /** Origins whose errors do not fit that of a span above, but may still have caused it. */
+    /**
+     * The origins whose errors do not {@linkplain #fits fit} the error of a span above them, but
+     * may still have caused it.
+     */
     private final Set<Integer> doubtful = new HashSet<>();
 
     /** The spans that call another process, or have such a span below them. */
@@ -73,13 +83,13 @@ final class ErrorPropagation {
     private Map<Call, Integer> attempts;
 
     /**
-     * An error as it leaves a span.
+     * An error as it leaves a span towards its parent.
      *
-     * @param error of the nearest failed span, from this one down
-     * @param origin the error of the span in which it began
-     * @param suspects the failures of children that were not handled, the blamed one first; none in
-     *     the origin
-     * @param uncertain whether a step from the origin up to here is a guess
+     * @param error the error of the nearest failed span, from this span down
+     * @param origin the error of the span in which the failure began
+     * @param suspects the failures of children that were not handled, the blamed one first; empty
+     *     in the origin
+     * @param uncertain whether a step from the origin up to this span is a guess
      */
     record Failure(
             int span,
@@ -112,7 +122,7 @@ final class ErrorPropagation {
         return failures.containsKey(span) && failures.get(span).suspects().isEmpty();
     }
 
-    /** The error that leaves a span. */
+    /** The error that a span passes on to its parent; empty if there is none. */
     Optional<Failure> failureOf(int span) {
         return Optional.ofNullable(failures.get(span));
     }
@@ -121,7 +131,9 @@ final class ErrorPropagation {
         return doubtful;
     }
 
-    /** Whether the message of a consumer was processed well later, anywhere in the trace. */
+    /**
+     * Whether the message of a consumer was processed successfully later, anywhere in the trace.
+     */
     boolean succeededLater(int consumer) {
         if (!tree.is(consumer, SpanKind.CONSUMER)) {
             return false;
@@ -236,9 +248,10 @@ final class ErrorPropagation {
     }
 
     /**
-     * Whether the error of a child can explain a span's own text. Exceptions often wrap others in
-     * new words, so it can, unless callers expect it, or the span waited for another call beside
-     * it.
+     * Whether the error of a child can explain a span's own error text. Exceptions often wrap
+     * others in new words, so a different text fits by default. A "not found" does not, since
+     * callers expect it. If a parallel call succeeded, the error does not fit if it is a refusal,
+     * if the span's own error is a bug, or if the span went on waiting for the parallel call.
      */
     private boolean fits(Failure child, SpanError own) {
         if (repeats(own, child) || (own.isTimeout() && !child.error().isRefusal())) {
@@ -260,7 +273,10 @@ final class ErrorPropagation {
         return fits;
     }
 
-    /** The last end, up to a time, of the calls that ran beside one and succeeded. */
+    /**
+     * The latest end, up to {@code until}, of the successful calls that ran in parallel to a call;
+     * {@link Long#MIN_VALUE} if there are none, or too many siblings to examine.
+     */
     private long endOfSuccessBeside(int call, long until) {
         int[] siblings = tree.children(tree.parent(call));
         return siblings.length > MAX_DEPTH
@@ -293,12 +309,17 @@ final class ErrorPropagation {
                 || error.isTimeout();
     }
 
-    /** Beside an HTTP status, a message is mostly its reason phrase. */
+    /**
+     * Whether an error has a message that says something of its own. In a span with an HTTP status,
+     * the message is mostly the status's reason phrase.
+     */
     private boolean hasOwnMessage(SpanError error) {
         return error.hasText() && texts.httpStatus(error.span()) == 0;
     }
 
-    /** For a span that has not failed. */
+    /**
+     * Whether a span that has not failed positively reports success, instead of reporting nothing.
+     */
     private boolean reportsSuccess(int span) {
         if (texts.hasResponse(span)) {
             return true;
@@ -312,7 +333,8 @@ final class ErrorPropagation {
                     || ofCaller.hasText()
                     || ofCaller.isRefusal();
         }
-        // A call around other calls, such as a connection around its queries, has no result.
+        // A client span around other calls, such as a connection around its queries, reports no
+        // result.
         return tree.isOk(span)
                 || tree.is(span, SpanKind.PRODUCER)
                 || (tree.is(span, SpanKind.CLIENT)
@@ -349,7 +371,7 @@ final class ErrorPropagation {
                 .reduce(NONE, (_, later) -> later);
     }
 
-    /** Whether a child failed only after the span had timed out, or because it had. */
+    /** Whether a child failed only after its parent had timed out, or because of that time-out. */
     private boolean gaveUpOn(Failure child, SpanError own) {
         if (!own.isTimeout()) {
             return false;
@@ -374,7 +396,10 @@ final class ErrorPropagation {
                                 || tree.duration(child.span()) > tree.duration(own.span())));
     }
 
-    /** ASGI has a span for sending the response, which repeats the status of its parent. */
+    /**
+     * Whether a span only sends its parent's error response. Python's ASGI has such a span, which
+     * repeats the HTTP status of its parent.
+     */
     private boolean onlySendsResponse(SpanError error) {
         int span = error.span();
         int parent = tree.parent(span);
@@ -388,9 +413,10 @@ final class ErrorPropagation {
     }
 
     /**
-     * The failures of siblings, without those whose call succeeded later. The most likely cause is
-     * first: one that was not cancelled, nor refused, that is admitted, and that ended last, or
-     * else the one that brought it down.
+     * The failures of some siblings, without those whose call succeeded later. The most likely
+     * cause comes first. In this order, it is a failure that is no cancellation, is no refusal, is
+     * admitted by its span, and ended last. If another failure {@linkplain #broughtDown brought
+     * that one down}, the other comes first instead.
      */
     List<Failure> notRetried(int[] siblings) {
         List<Failure> failed = new ArrayList<>();
@@ -450,7 +476,10 @@ final class ErrorPropagation {
                 tree.isOutgoing(span) ? "" : messageOf(span));
     }
 
-    /** Consumers that name no message have that of their producer; in a batch, each has its own. */
+    /**
+     * Identifies the message that a span processes. Consumers that name no message are taken to
+     * share their producer's message, except in a batch, where each has its own.
+     */
     private String messageOf(int span) {
         String id = texts.messageId(span);
         int parent = tree.parent(span);
@@ -466,7 +495,10 @@ final class ErrorPropagation {
         return mark.isEmpty() && isBatch ? "span " + span : mark;
     }
 
-    /** Whether the failure of a call explains that of a parallel one, which did not end sooner. */
+    /**
+     * Whether the failure {@code first} explains the failure {@code other} of a parallel call: the
+     * other repeats its text, or ended at most {@link #TOGETHER_NANOS} after it.
+     */
     private boolean broughtDown(Failure first, Failure other) {
         return tree.hasFailed(first.span())
                 && !first.error().isCancellation()
@@ -487,7 +519,11 @@ final class ErrorPropagation {
                 && one.error().repeats(sibling.error());
     }
 
-    /** Different middleware often has the same name, so it must make a call to count. */
+    /**
+     * Whether a successful span is a retry of a failed sibling with the same name. Different
+     * middleware often has the same name, so if the earlier span admits no failure, the later one
+     * counts only if it makes a call.
+     */
     private boolean isRetry(int success, int failure) {
         return tree.beganAfter(success, failure)
                 && (tree.hasFailed(failure) || calling.contains(success));

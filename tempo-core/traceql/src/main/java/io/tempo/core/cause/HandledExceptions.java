@@ -7,14 +7,17 @@ import java.util.List;
 /** Finds the exceptions that were logged in spans which did not fail. */
 final class HandledExceptions {
 
-    /** Bounds the work for a trace with very many errors. */
+    /**
+     * The most logged exceptions, and the most failed spans, that are compared. This bounds the
+     * work for a trace with very many errors.
+     */
     private static final int MAX_COMPARED = 200;
 
     private HandledExceptions() {}
 
     /**
-     * Their rows, each exception once. One that repeats the error of a failed span is left out,
-     * since applications log what they catch from a call.
+     * The rows of the handled exceptions, each distinct exception once. An exception that repeats
+     * the error of a failed span is left out, since applications log what they catch from a call.
      */
     static List<Integer> of(SpanTree tree, SpanTexts texts) {
         List<Integer> logged =

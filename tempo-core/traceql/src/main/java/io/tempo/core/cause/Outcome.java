@@ -13,19 +13,22 @@ public enum Outcome {
     REFUSED,
     /** The caller stopped waiting. The cause is the span at which the work was broken off. */
     CANCELLED,
-    /** The request went well despite its errors. */
+    /** The request succeeded despite its errors. */
     HANDLED,
     /** The trace does not say whether its errors did harm. */
     UNDECIDED,
     /** The trace has errors, but is no request; see {@link Background}. It may have a cause. */
     BACKGROUND;
 
-    /** As in answers; "" for {@link #NO_ERRORS}. */
+    /** The outcome as answers spell it, such as {@code failed}; "" for {@link #NO_ERRORS}. */
     public String word() {
         return this == NO_ERRORS ? "" : name().toLowerCase(Locale.ROOT);
     }
 
-    /** Reads a {@link #word}. Queriers of earlier releases send none, but only the errors. */
+    /**
+     * Reads a {@link #word}. Queriers of earlier releases send no word, so the outcome then follows
+     * from the errors that they send.
+     */
     static Outcome of(String word, boolean hasCause, boolean hasOtherErrors) {
         if (word.isEmpty()) {
             return hasCause ? FAILED : hasOtherErrors ? HANDLED : NO_ERRORS;

@@ -6,14 +6,17 @@ import io.tempo.core.traceql.SpanKind;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 
-/** Names the requests of proxies and GraphQL servers, whose root is called only "GET" or "POST". */
+/**
+ * Finds a better name for the requests of proxies and GraphQL servers, whose root span is called
+ * only "GET" or "POST".
+ */
 final class RequestName {
 
     private RequestName() {}
 
     /**
-     * The first route or operation to which such a root hands all its work; {@link SpanTree#NONE}
-     * if there is none.
+     * The first span with a route or an operation to which a root that is named only by its HTTP
+     * method hands all its work; {@link SpanTree#NONE} if there is none.
      */
     static int spanBelowRoot(SpanTree tree, SpanTexts texts) {
         int span = tree.roots()[0];

@@ -19,7 +19,11 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What a failed span says about its error, or what was logged in a span. */
+/**
+ * The error of a failed span, or an exception that was logged in a span. Collects the type, the
+ * message and the code from the span's events, attributes and status, and classifies the error, for
+ * example as a time-out.
+ */
 final class SpanError {
 
     private static final int MAX_MESSAGE_LENGTH = 500;
@@ -39,13 +43,16 @@ final class SpanError {
                         + " ?up|disconnect|broken"
                         + " ?pipe|ECONNRESET|EPIPE|\\bEOF|(premature|http)close|RST_STREAM");
 
-    /** Mistakes in a program, whose texts say nothing about a call that came before. */
+    /**
+     * Matches the types of programming errors, such as {@code NullPointerException}, whose texts
+     * say nothing about an earlier call.
+     */
     private static final Pattern BUG =
             Pattern.compile(
                     "(^|\\.)(Type|Reference|Attribute|Key|Index|Name|NoMethod|ZeroDivision)Error$"
                         + "|(Null(Pointer|Reference)|ClassCast|IndexOutOf\\w+|Arithmetic)Exception$");
 
-    /** What a server has in the place of a route that it did not find. */
+    /** Matches what servers report as the route of a request that matches none of their routes. */
     private static final Pattern NO_ROUTE =
             Pattern.compile("(?i)\\P{L}*|.*(not.?found|unknown|unmatched|no.?route).*");
 
@@ -61,7 +68,7 @@ final class SpanError {
     /** Whether the type and the message are those of a log record. */
     private boolean isLogged;
 
-    /** What a message has before the code, such as "HTTP ". */
+    /** The text that precedes the code in a message, such as "HTTP ". */
     private String protocol = "";
 
     private SpanError(SpanTree tree, SpanTexts texts, int span) {
@@ -71,7 +78,9 @@ final class SpanError {
     }
 
     /**
-     * @param row a span, or an exception that was logged in one
+     * Reads the error of a row.
+     *
+     * @param row a span, or an exception that was logged in a span
      */
     static SpanError of(SpanTree tree, SpanTexts texts, int row) {
         boolean isLogged = tree.isLogged(row);
@@ -92,7 +101,7 @@ final class SpanError {
         return error;
     }
 
-    /** Type and message come from one event: the last exception, else the last error log. */
+    /** Reads the type and the message from the last exception event of a row that has either. */
     private void readException(int row) {
         int first = texts.firstEvent(row);
         for (int event = texts.lastEvent(row); event >= first && !hasText(); event--) {
@@ -124,7 +133,10 @@ final class SpanError {
         }
     }
 
-    /** An event such as "job failed" counts only if the span has no better text. */
+    /**
+     * Takes the message from an event such as "job failed", but only if the span has no better
+     * text.
+     */
     private void readFailureEvent() {
         for (int event = texts.lastEvent(span);
                 event >= texts.firstEvent(span) && !hasText();
@@ -173,7 +185,8 @@ final class SpanError {
         // An exception without a type is not the original, but a summary by the instrumentation.
         boolean isSummary = !type.isPresent() && message.field().equals("event.exception.message");
         if (isLogged) {
-            // The group's filter looks for the message in the span that carries the exception.
+            // Keep the logged message: the filter of the error's group looks for it in the span
+            // that carries the exception.
             return;
         }
         if (!isInformative(message) || (isSummary && !otherStatusMessage().isEmpty())) {
@@ -187,7 +200,10 @@ final class SpanError {
         }
     }
 
-    /** Zipkin's tag {@code error} is often only a flag, or the status code again. */
+    /**
+     * Whether a text says more than that there was an error. Zipkin's tag {@code error} is often
+     * only a flag, or the status code again.
+     */
     private boolean isInformative(Value text) {
         return text.isPresent()
                 && !text.text().equals(code)
@@ -195,7 +211,7 @@ final class SpanError {
                 && !Ascii.equalsIgnoreCase(text.text(), "false");
     }
 
-    /** The status message, if it says something that the message does not; else "". */
+    /** The span's status message if it adds something to the error's type and message; else "". */
     String otherStatusMessage() {
         Value status = texts.statusMessage(span);
         return isInformative(status)
@@ -204,7 +220,7 @@ final class SpanError {
                 : "";
     }
 
-    /** "" if the span has only a type or a code. */
+    /** The error's message; "" if the span has only a type or a code. */
     String message() {
         return message.text();
     }
@@ -233,7 +249,7 @@ final class SpanError {
                         .anyMatch(part -> text.contains(part) || part.equals(type.text()));
     }
 
-    /** Whether two errors of one trace are the same one, reported or wrapped at two places. */
+    /** Whether two errors of one trace are one error that was reported or wrapped twice. */
     boolean isSameAs(SpanError other) {
         return repeats(other) || (other.hasText() && other.repeats(this));
     }
@@ -272,7 +288,10 @@ final class SpanError {
                 && !texts.ofSpan(span, List.of(Conventions.ERROR_TYPE)).isPresent();
     }
 
-    /** Whether a root refused a request that matches none of its routes, as those of robots do. */
+    /**
+     * Whether a root refused a request that matches none of its routes, such as the request of a
+     * robot.
+     */
     private boolean lacksRoute() {
         if (tree.parent(span) != SpanTree.NONE
                 || !tree.is(span, SpanKind.SERVER)
@@ -283,7 +302,8 @@ final class SpanError {
         }
         String operation = texts.operation(span);
         if (!isNotFound() && !code.equals("405")) {
-            // Limits and checks of credentials often come before the routes, and can be an outage.
+            // Rate limits and checks of credentials often run before routing, and their refusals
+            // can be an outage.
             return Operations.isOnlyMethod(operation) && !hasText() && !code.matches("401|408|429");
         }
         String path = texts.path(span);
@@ -305,9 +325,10 @@ final class SpanError {
     }
 
     /**
-     * The error as API message.
+     * Converts the error to a message of the API.
      *
-     * @param withFilter whether it says how to search for such errors
+     * @param withFilter whether the message includes the span's times and a TraceQL filter for such
+     *     errors
      */
     TraceCause.Builder toProto(boolean withFilter) {
         boolean outgoing = tree.isOutgoing(span);
@@ -337,8 +358,8 @@ final class SpanError {
     }
 
     /**
-     * JavaScript's SDK sends an error's code in the place of its type, such as 23 for a timeout. A
-     * number adds nothing to a message.
+     * The exception's type, or "" if it is only a number and there is a message. JavaScript's SDK
+     * sends an error's code in place of its type, such as 23 for a time-out.
      */
     private String typeName() {
         return message.isPresent() && type.text().chars().allMatch(Character::isDigit)

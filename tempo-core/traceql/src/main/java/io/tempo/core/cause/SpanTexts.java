@@ -37,12 +37,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Reads what describes the spans of a table, under the names of {@link Conventions}. Not
- * thread-safe.
+ * Reads the names, codes and other texts that describe the spans of a table, from the attributes
+ * that {@link Conventions} lists. Not thread-safe.
  */
 final class SpanTexts {
 
-    /** The keys that {@link #readAhead} fetches; one that is missing here only costs a round. */
+    /**
+     * The attribute keys that {@link #readAhead} fetches. A key that is missing here is still read,
+     * but costs another round of requests.
+     */
     private static final Set<String> DESCRIBING_KEYS =
             Stream.of(
                             Conventions.ERROR_CODE,
@@ -95,14 +98,17 @@ final class SpanTexts {
     private List<String> reasonKeys;
     private List<String> markKeys;
 
-    /** Most spellings are not in a table, and asking it again for each span would be slow. */
+    /**
+     * For each list of alternative keys, the keys that the table has. Most are absent, and asking
+     * the table again for each span would be slow.
+     */
     private final Map<List<String>, List<String>> presentKeys = new HashMap<>();
 
     private final Map<Mention, Boolean> mentions = new HashMap<>();
 
     private record Mention(String text, Pattern words) {}
 
-    /** The names of attributes in TraceQL. */
+    /** The cached TraceQL names of attributes, by scope and key. */
     private final Table<Scope, String, String> fields = HashBasedTable.create();
 
     /**
@@ -128,7 +134,10 @@ final class SpanTexts {
         this.table = table;
     }
 
-    /** From a bucket, fetches in one round what describes calls and errors. */
+    /**
+     * If the table is in a bucket, fetches the columns that describe calls and errors in one round
+     * of requests.
+     */
     void readAhead() {
         if (hasReadAhead || !table.isRemote()) {
             return;
@@ -153,7 +162,8 @@ final class SpanTexts {
     }
 
     /**
-     * Whether a text has a match of a pattern. In an outage, the same texts come again and again.
+     * Whether a text has a match of a pattern. Results are cached, because an outage repeats the
+     * same texts very often.
      */
     boolean mentions(String text, Pattern words) {
         if (mentions.size() > MAX_MENTIONS) {
@@ -164,7 +174,7 @@ final class SpanTexts {
                         new Mention(text, words), _ -> words.matcher(text).find());
     }
 
-    /** As it was sent. */
+    /** The name of a span as it was sent, without masks. */
     String name(int span) {
         StringColumn column = table.strings(StringField.SPAN_NAME);
         if (names == null) {
@@ -180,7 +190,7 @@ final class SpanTexts {
         return operations.of(span);
     }
 
-    /** The full name. */
+    /** The full name of a span's service, with its namespace. */
     String service(int span) {
         if (services == null) {
             services = new Services(table);
@@ -225,13 +235,19 @@ final class SpanTexts {
         return Conventions.hasGrpcStatuses(system) ? GRPC : system;
     }
 
-    /** The same for all attempts at one message; "" if the span names none. */
+    /**
+     * An id of the message that a span handles, equal for all attempts at that message; "" if the
+     * span names none.
+     */
     String messageId(int span) {
         String id = ofSpan(span, Conventions.MESSAGE_ID).text();
         return id.isEmpty() ? "" : ofSpan(span, Conventions.PARTITION).text() + "/" + id;
     }
 
-    /** What else tells a message from the others of its batch; "" if nothing does. */
+    /**
+     * A text that tells a message without an id from the others of its batch, made of attributes
+     * and the span's first link; "" if the span has neither.
+     */
     String messageMark(int span) {
         if (markKeys == null) {
             markKeys =
@@ -280,7 +296,10 @@ final class SpanTexts {
         return ofSpan(span, Conventions.BODY_OPERATION).isPresent();
     }
 
-    /** How many spans one stands for by the sampling threshold in its trace state; else 1. */
+    /**
+     * How many spans this span stands for, by the sampling threshold in its trace state; 1 if it
+     * has no threshold.
+     */
     double adjustedCount(int span) {
         StringColumn column = table.strings(StringField.SPAN_TRACE_STATE);
         byte[] state = column.strings().text(column.ids()[span]).getBytes(StandardCharsets.UTF_8);
@@ -315,7 +334,10 @@ final class SpanTexts {
         return url.lookingAt() ? url.group(group) : "";
     }
 
-    /** The first of some attributes that a span has. */
+    /**
+     * The value of the first of some attributes that a span has; {@link Value#ABSENT} if it has
+     * none.
+     */
     Value ofSpan(int span, List<String> keys) {
         List<String> present =
                 presentKeys.computeIfAbsent(
@@ -330,12 +352,18 @@ final class SpanTexts {
         return first(AttributeScope.SPAN, span, present);
     }
 
-    /** The first of some attributes that an event has. */
+    /**
+     * The value of the first of some attributes that an event has; {@link Value#ABSENT} if it has
+     * none.
+     */
     Value ofEvent(int event, String... keys) {
         return first(AttributeScope.EVENT, event, List.of(keys));
     }
 
-    /** The attribute in which an event that follows no convention gives its reason. */
+    /**
+     * The reason that an event gives outside of any convention, in an attribute such as {@code
+     * reason} or {@code job.error}.
+     */
     Value reasonOf(int event) {
         if (reasonKeys == null) {
             reasonKeys =
@@ -347,7 +375,7 @@ final class SpanTexts {
         return first(AttributeScope.EVENT, event, reasonKeys);
     }
 
-    /** Whether an event is about the span's work as a whole, as "job failed" is. */
+    /** Whether an event of the span says that its work as a whole failed, as "job failed" does. */
     boolean saysThatWorkFailed(int span) {
         return IntStream.rangeClosed(firstEvent(span), lastEvent(span))
                 .anyMatch(event -> WORK_FAILED.matcher(eventName(event)).matches());

@@ -58,7 +58,7 @@ final class SpanTree {
         this(table, trace, true);
     }
 
-    /** The spans of a trace, of which those whose parent is missing stay roots. */
+    /** The spans of a trace as a forest: a span whose parent is missing stays a root. */
     static SpanTree forestOf(TraceTable table, int trace) {
         return new SpanTree(table, trace, false);
     }
@@ -146,7 +146,7 @@ final class SpanTree {
                         .toArray();
     }
 
-    /** The part of this tree that lies below some of its roots. */
+    /** The subtrees of some of this tree's roots, as a tree of their own. */
     SpanTree below(int[] tops) {
         return tops.length == roots.length ? this : new SpanTree(this, tops);
     }
@@ -160,8 +160,9 @@ final class SpanTree {
     }
 
     /**
-     * Handlers often catch an exception, log it and send an error response, so that their own span
-     * reports nothing. The exception then explains the nearest failed span above them.
+     * The span that a logged exception belongs to. Handlers often catch an exception, log it and
+     * send an error response, so that their own span reports nothing. The exception then explains
+     * the nearest failed span above them.
      */
     private int ownerOf(int exception) {
         int span = parent(exception);
@@ -301,7 +302,7 @@ final class SpanTree {
         return statuses[span] == Status.OK.code();
     }
 
-    /** Whether a span began when another one had ended. */
+    /** Whether a span began after another one had ended. */
     boolean beganAfter(int span, int other) {
         long start = start(span);
         // Node.js rounds the start of a span down to milliseconds.

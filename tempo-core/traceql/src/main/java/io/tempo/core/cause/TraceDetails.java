@@ -11,15 +11,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What {@link DetailsHint} adds to a trace.
+ * The details that the hint {@link DetailsHint} adds to a trace in a search's answer.
  *
- * @param request what the root's service and name do not say
+ * @param request what describes the request beyond the service and the name of its root
  * @param cause why the request failed or was refused, by the rule of {@link Cause}
- * @param otherErrors the first origins of other errors, equal ones once
- * @param otherErrorCount all such origins
+ * @param otherErrors the first of the other errors, each at the span in which it began; equal
+ *     errors are listed once
+ * @param otherErrorCount the number of all other errors
  * @param rootStatusCode the HTTP status of the root, or else of the top span; 0 if it has none
- * @param calls the {@link FailedOperations} for {@link DetailsHint#ERRORS}; the call tree of a
- *     trace that a page has drawn
+ * @param calls the {@link FailedOperations} for {@link DetailsHint#ERRORS}, or the call tree of a
+ *     trace that the diagnosis has sampled
  */
 public record TraceDetails(
         Outcome outcome,
@@ -45,7 +46,10 @@ public record TraceDetails(
 
     private static final int ERROR_BYTES = 300;
 
-    /** The texts of calls are mostly shared. */
+    /**
+     * The estimated heap bytes of an entry of {@link #calls}, whose texts are mostly shared with
+     * other entries.
+     */
     private static final int CALL_BYTES = 200;
 
     /** The details of a trace, by its position in a table. */
@@ -93,14 +97,17 @@ public record TraceDetails(
                 .addAllCalls(calls);
     }
 
-    /** These details, or those of another part of the trace if that has more to say. */
+    /**
+     * Chooses between the details of two fragments of one trace: these, unless the other fragment
+     * has more to say, such as a cause.
+     */
     public TraceDetails or(TraceDetails other) {
         boolean saysLittle =
                 equals(NONE) || (outcome == Outcome.NO_ERRORS && !request.getName().isEmpty());
         return saysLittle || (cause.isEmpty() && other.cause.isPresent()) ? other : this;
     }
 
-    /** Heap bytes, about. */
+    /** The approximate heap bytes of these details. */
     public long memoryBytes() {
         long bytes = (long) CALL_BYTES * calls.size() + 2L * request.getSerializedSize();
         for (TraceCause error : otherErrors) {

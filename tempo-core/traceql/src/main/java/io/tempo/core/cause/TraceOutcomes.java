@@ -37,7 +37,10 @@ public final class TraceOutcomes {
 
     private TraceOutcomes() {}
 
-    /** Gives a table the outcome of each of its traces, which the caller has found anyway. */
+    /**
+     * Caches the outcome of each trace in a table, so that {@link #of} need not compute what the
+     * caller has already found.
+     */
     public static void offer(TraceTable table, Outcome[] outcomes) {
         table.derived(
                 Found.class,
@@ -50,7 +53,7 @@ public final class TraceOutcomes {
                                         WORDS)));
     }
 
-    /** A column with a row for each trace. */
+    /** The outcome of each trace, as a column with a row for each trace. */
     public static StringColumn of(TraceTable table) {
         return table.derived(Found.class, () -> new Found(compute(table))).column;
     }

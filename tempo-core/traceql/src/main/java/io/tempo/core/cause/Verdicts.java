@@ -15,9 +15,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Judges the traces of one table, part by part. Not thread-safe. */
+/**
+ * Computes the {@link Verdict}s of the traces of one table, which may hold only a fragment of each.
+ * Not thread-safe.
+ */
 public final class Verdicts {
-    /** A trace with more errors repeats them. */
+    /**
+     * The most origins in one verdict. In a trace with more errors, the further ones are taken to
+     * be repetitions.
+     */
     private static final int MAX_ORIGINS = 200;
 
     /** The cache of error types is emptied at this size. */
@@ -27,17 +33,26 @@ public final class Verdicts {
     private final DetailsReader reader;
     private final SpanTexts texts;
 
-    /** Masking a message and describing a chain are costly, and an outage repeats both. */
+    /**
+     * The cached types of errors, because describing a chain of calls is costly and an outage
+     * repeats the same chains.
+     */
     private final Map<List<Object>, TraceCause> types = new HashMap<>();
 
-    /** A judge for the traces of a table; it reads texts only of those that it is asked about. */
+    /**
+     * Prepares to judge the traces of a table. Texts are read only for the traces that are asked
+     * about.
+     */
     public Verdicts(TraceTable table) {
         this.table = table;
         this.reader = new DetailsReader(table, DetailsHint.ERRORS);
         this.texts = reader.texts();
     }
 
-    /** The verdicts of a trace, by its position in the table; only those that have errors. */
+    /**
+     * The verdicts of a trace, by its position in the table. Subtrees without errors get no
+     * verdict.
+     */
     public List<Verdict> of(int trace) {
         texts.readAhead();
         SpanTree forest = SpanTree.forestOf(table, trace);
@@ -63,10 +78,10 @@ public final class Verdicts {
     }
 
     /**
-     * The logged exceptions of a trace whose spans are not in this table, as errors that began in
-     * the spans that carry them.
+     * Describes the logged exceptions of a trace whose own spans are not in this table. Each
+     * becomes an error that began in the span that carries the exception.
      *
-     * @param positions of these spans within their trace
+     * @param positions the positions of the carrying spans within their trace
      */
     public List<Verdict.Origin> ofLogged(int trace, List<Integer> positions) {
         texts.readAhead();
@@ -85,7 +100,7 @@ public final class Verdicts {
         return origins;
     }
 
-    /** The outcome of a trace if no other part of it exists. */
+    /** The outcome of a trace, assuming that it has no other fragment. */
     public Outcome outcomeOf(int trace) {
         return new Cause(new SpanTree(table, trace), texts).outcome();
     }

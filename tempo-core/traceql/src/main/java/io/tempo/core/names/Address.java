@@ -24,12 +24,12 @@ record Address(String host, String port) {
         return new Address(host, hasPort ? text.substring(colon + 1) : "");
     }
 
-    /** Some clients report -1 or 0 for the default port. */
+    /** Whether a text is a real port number. Some clients report -1 or 0 for the default port. */
     static boolean isPort(String text) {
         return !text.isEmpty() && !text.equals("0") && text.chars().allMatch(Character::isDigit);
     }
 
-    /** This address, with a port unless it has one. */
+    /** This address if it has a port, and otherwise its host with the port {@code other}. */
     Address orPort(String other) {
         return port.isEmpty() ? new Address(host, other) : this;
     }

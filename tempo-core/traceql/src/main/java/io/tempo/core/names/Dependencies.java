@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 /**
  * Names what the client and producer spans of a table call: a host with its port, such as {@code
  * stock:8080}; a database with its system and server, such as {@code postgresql db-1/orders}; or
- * else a broker's system or a provider of models. The name is the same in all versions of the
- * semantic conventions. It lacks the default ports of HTTP and of databases. Not thread-safe.
+ * else a broker's system or a provider of AI models. The name does not depend on the version of the
+ * semantic conventions, and leaves out the default ports of HTTP and of databases. Not thread-safe.
  */
 public final class Dependencies {
 
@@ -44,7 +44,10 @@ public final class Dependencies {
     private static final String ADDRESS =
             "\\d+\\.\\d+\\.\\d+\\.\\d+|\\[?[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*\\]?";
 
-    /** Loopback addresses stay, because they are the same in every request. */
+    /**
+     * Matches an IP address in the name of a dependency. Loopback addresses do not match, because
+     * they do not vary between requests.
+     */
     private static final Pattern REMOTE_ADDRESS =
             Pattern.compile("(?<=^| )(?!127\\.|\\[?::1\\b)(?:" + ADDRESS + ")(?=(:\\d+)?(/|$))");
 
@@ -69,7 +72,10 @@ public final class Dependencies {
     private final IntBinaryOperator databaseNames;
     private final IntBinaryOperator withDatabase;
 
-    /** Adds the names to a list as they are asked for. */
+    /**
+     * Prepares to name the dependencies of a table. Each name is added to {@code names} when it is
+     * first asked for.
+     */
     public Dependencies(TraceTable table, NameList names) {
         this.table = table;
         this.names = names;
@@ -102,7 +108,10 @@ public final class Dependencies {
         return names.attribute(table, AttributeScope.SPAN, keys, function);
     }
 
-    /** Some clients report a whole URL as the host, or the target of a gRPC channel. */
+    /**
+     * The host in an attribute's value, in lower case. Some clients report a whole URL as the host,
+     * or the target of a gRPC channel.
+     */
     private static String host(String text) {
         String host = GRPC_RESOLVER.matcher(text.strip()).replaceFirst("");
         String authority = host.contains("://") ? authority(host) : "";
@@ -130,7 +139,10 @@ public final class Dependencies {
                 Systems.isDefaultPort(system, address.port()) ? address.host() : address.text());
     }
 
-    /** The name of a broker lacks its system, so only the port tells it from others on its host. */
+    /**
+     * Names a server, and adds a broker's default port if the address has none. The name of a
+     * broker lacks its system, so only the port tells the broker from other servers on its host.
+     */
     private static String brokerOrServer(String broker, String text) {
         return server("", Address.parse(text).orPort(Systems.portOf(broker)).text());
     }
@@ -145,7 +157,7 @@ public final class Dependencies {
         return names.text(idOf(span));
     }
 
-    /** The id of that name in the list. */
+    /** The id in the {@link NameList} of the name of what a span calls. */
     public int idOf(int span) {
         int system = systems.applyAsInt(span);
         int address = address(span);
@@ -189,14 +201,17 @@ public final class Dependencies {
     }
 
     /**
-     * A name with {@code <ip>} in place of an IP address, of which a service has many with service
-     * discovery. Errors and changes are told apart by this.
+     * Replaces an IP address in the name of a dependency by {@code <ip>}. With service discovery
+     * one service has many addresses, so errors and changes are grouped by this form of the name.
      */
     public static String atAnyAddress(String name) {
         return REMOTE_ADDRESS.matcher(name).replaceFirst("<ip>");
     }
 
-    /** The TraceQL condition for a host; if it is an IP address, for all of them. */
+    /**
+     * The TraceQL condition for a host. If the host is an IP address other than loopback, the
+     * condition matches any IP address.
+     */
     public static String hostCondition(String field, String host) {
         return REMOTE_ADDRESS.matcher(host).find()
                 ? field + " =~ `(" + ADDRESS + ")(:\\d+)?`"

@@ -4,38 +4,47 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tells generated ids from the words that people choose, by their shape alone. The limits were
- * chosen with random ids, and with the names of functions in Java and Python. Short ids without
- * digits are often missed.
+ * Tells generated ids from the words that people choose, by their shape alone, and masks the ids. A
+ * <em>word</em> is split at {@code _} and {@code -} into <em>parts</em>, which are judged one by
+ * one: {@code order-8f3a91c2} becomes {@code order-<id>}.
+ *
+ * <p>The limits were chosen with random ids, and with the names of functions in Java and Python.
+ * Short ids without digits are often missed.
  */
 final class Ids {
 
     static final String MASK = "<id>";
 
-    /** In characters: from here on a part may be random; is likely to be; is rarely mistaken. */
+    /**
+     * Lengths of a part in characters. From {@code SHORT} on, a part with letters may be an id.
+     * From {@code MEDIUM} and from {@code LONG} on, less evidence of randomness is needed.
+     */
     private static final int SHORT = 6;
 
     private static final int MEDIUM = 8;
     private static final int LONG = 12;
 
-    /** Of an API, as in v1alpha1 and v1p1beta1. */
+    /** Matches the version of an API, such as v1alpha1 and v1p1beta1. */
     private static final Pattern VERSION =
             Pattern.compile("v\\d{1,2}(?:p\\d)?(?:(?:alpha|beta|preview|rc)\\d{0,2})?");
 
     private static final Pattern CAMEL_CASE =
             Pattern.compile("[A-Z]?[a-z]{2,}+(?:[A-Z][a-z]{2,}+)++");
 
-    /** Such as db, s3 and k8s. */
+    /** Matches a short label, such as db, s3 and k8s. */
     private static final Pattern SHORT_LABEL = Pattern.compile("(?!.\\d\\d)[a-z][a-z\\d]{1,2}");
 
-    /** Such as oauth2. */
+    /** Matches a word with a small number, such as oauth2. */
     private static final Pattern NUMBERED = Pattern.compile("[a-z]{3,}+\\d{1,2}");
 
-    /** Such as backup20260101. The number is longer than the year in a user's name. */
+    /**
+     * Matches a word with a long number, such as backup20260101. The number needs five digits, so
+     * that a user's name with a year does not match.
+     */
     private static final Pattern WORD_AND_NUMBER =
             Pattern.compile("([A-Z]?[a-z]{4,}+(?:[A-Z][a-z]++)*+)\\d{5,}+");
 
-    /** For each letter, those that often follow it in English. */
+    /** For each letter from a to z, the letters that often follow it in English. */
     private static final String[] FOLLOWERS = {
         "bcdfgiklmnprstuvwxy",
         "aeilorsuyj",
@@ -83,7 +92,7 @@ final class Ids {
      * A word with its ids masked. The words beside an id stay, as in {@code cus_<id>}, {@code
      * db_backup_<id>} and {@code import-<id>-retry}.
      *
-     * @param word only of {@linkplain #isWordPart parts of words}
+     * @param word has only {@linkplain #isWordPart letters, digits and separators}
      */
     static String masked(String word) {
         int from = -1;
@@ -109,7 +118,8 @@ final class Ids {
                     + withWords(word, from, to, firstId, mayBeBase64)
                     + word.substring(to);
         }
-        // Base64 has both separators among its digits.
+        // No single part is an id, but the parts together may be one: Base64 for URLs uses both
+        // separators as digits.
         return to - from > 10 && isMixedCase(word) && oddShare(word.substring(from, to)) >= 0.45
                 ? word.substring(0, from) + MASK + word.substring(to)
                 : word;
@@ -123,10 +133,14 @@ final class Ids {
         return end;
     }
 
-    /** A stretch of a word, with one mask for each run of parts that are no words. */
+    /**
+     * Masks the range of a word from {@code from} to {@code to}. Parts that are ordinary words
+     * stay, and each run of other parts becomes one mask.
+     */
     private static String withWords(
             String word, int from, int to, int firstId, boolean mayBeBase64) {
-        // Separators beside a plain word were put there by a person.
+        // If a plain word precedes the id, a person put the separators there, and they are no
+        // digits of Base64.
         boolean hasWord = hasWordBefore(word, firstId);
         StringBuilder out = new StringBuilder();
         boolean inMask = false;
@@ -173,8 +187,9 @@ final class Ids {
     }
 
     /**
-     * Whether a part before an id is no piece of it. Random suffixes only follow ids, but capitals
-     * also begin one, as in AB-1234.
+     * Whether a part that precedes an id is a label, and not the beginning of the id. Any run of
+     * lower-case letters is a label, since random suffixes only follow ids. Capitals can begin an
+     * id, as in AB-1234.
      */
     private static boolean isLabel(String part, boolean besideWord) {
         int digits = count(part, '0', '9');
@@ -186,7 +201,10 @@ final class Ids {
                         && isPronounceable(part.substring(0, part.length() - digits)));
     }
 
-    /** Whether a part after an id is no piece of it, as "csv" and "v2" are not. */
+    /**
+     * Whether a part that follows an id is a word, such as "csv" or "v2", and not the end of the
+     * id.
+     */
     private static boolean isWord(String part) {
         if (count(part, '0', '9') > 0) {
             return isVersion(part);
@@ -250,7 +268,8 @@ final class Ids {
         if (length >= LONG) {
             return odd >= (followsPrefix ? 0.22 : 0.33);
         }
-        // Words such as "OAuth2" and "html2text" have one number.
+        // Words such as "OAuth2" and "html2text" have one number, so a part with one needs more
+        // evidence than a part with several.
         return switch (numbersIn(part)) {
             case 0 -> length >= MEDIUM && odd >= 0.6;
             case 1 -> odd >= (length >= MEDIUM ? 0.5 : 0.65);
@@ -278,7 +297,10 @@ final class Ids {
         return count;
     }
 
-    /** The share of neighbouring characters that are rare in words, and in names in camel case. */
+    /**
+     * How random a text looks, from 0 to 1: the share of its pairs of neighbouring characters that
+     * are rare in words and in names in camel case.
+     */
     private static double oddShare(String text) {
         double odd = 0;
         for (int i = 1; i < text.length(); i++) {

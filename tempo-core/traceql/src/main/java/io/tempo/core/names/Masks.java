@@ -4,22 +4,33 @@ import io.tempo.core.traceql.Static;
 
 import java.util.regex.Pattern;
 
-/** Replaces what varies from request to request in messages and names by placeholders. */
+/**
+ * Replaces what varies from request to request in messages and span names by placeholders, so that
+ * they can be grouped. For example, the message "user 39 not found" becomes {@code user <n> not
+ * found}.
+ */
 public final class Masks {
 
     private static final String NUMBER = "<n>";
     private static final String ID = Ids.MASK;
     private static final String VALUE = "<value>";
 
-    /** Stands for bytes that are no UTF-8. */
+    /** The character that stands for bytes that are not valid UTF-8. */
     private static final String REPLACED = "\uFFFD";
 
-    /** A word with a digit or an {@code @}, unless it is a status code that is named as one. */
+    /**
+     * Matches a word of a message as group 1. A status code that is named as one, such as "HTTP
+     * 503", matches without the group, and so is not masked.
+     */
     private static final Pattern WORD =
             Pattern.compile(
                     "(?i)\\b(?:status|code|http)[ :=]{1,3}\\d{1,5}\\b|(\\w++(?:[.@-]\\w++){0,16})");
 
-    /** Quotes after a colon or an equals sign are around input; others mostly around a name. */
+    /**
+     * Matches input that a message quotes: a quoted word after a colon or an equals sign at the
+     * message's end, or the value in {@code (key)=(value)}. Other quotes are mostly around a name,
+     * which should stay.
+     */
     private static final Pattern INPUT =
             Pattern.compile(
                     "(?<=[:=]"
@@ -32,26 +43,29 @@ public final class Masks {
     private static final Pattern TIME =
             Pattern.compile("\\d{4}-\\d\\d-\\d\\d[T ]\\d\\d:[\\d:.]++(?:Z|[+-][\\d:]++)?");
 
-    /** Of IPv6, or of a network card. */
+    /** Matches an IPv6 address, or the MAC address of a network card. */
     private static final Pattern HEX_ADDRESS =
             Pattern.compile(
                     "(?i)(?<![\\w:])(?=[a-f:]{0,39}+\\d)[\\da-f]{2,4}+(?::[\\da-f]{0,4}+){3,7}+(?![\\w:])");
 
     private static final Pattern LOOPBACK = Pattern.compile("127(?:\\.\\d+){3}");
 
-    /** Before the port of a server. */
+    /** Matches a text that ends with a host and a colon, so that the number after it is a port. */
     private static final Pattern HOST = Pattern.compile("(?://|\\.)[\\w-]++:$");
 
     private static final Pattern QUOTED_ARGUMENT =
             Pattern.compile("(?<=[=(:,] ?)(?:'[^']*+'|\"[^\"]*+\")");
 
-    /** Of the name of an operation. */
+    /** The most characters in the name of an operation. */
     static final int MAX_LENGTH = 200;
 
-    /** The characters of a name that are looked at. */
+    /** The most characters of a span's name that are examined. */
     static final int MAX_READ = 20 * MAX_LENGTH;
 
-    /** The first character for private use, from which the stand-ins of parts are numbered. */
+    /**
+     * The first character of Unicode's private use area. While a name is masked, the protected
+     * {@link Part}s are replaced by characters from this one on.
+     */
     private static final char STAND_IN = '\uE000';
 
     private static final Pattern PLACEHOLDER =
@@ -61,7 +75,10 @@ public final class Masks {
 
     private Masks() {}
 
-    /** A message with its numbers, ids and quoted input masked: "user 39 not found" has one. */
+    /**
+     * Masks the numbers, ids and quoted input of a message: "user 39 not found" becomes {@code user
+     * <n> not found}.
+     */
     public static String ofMessage(String message) {
         return WORD.matcher(INPUT.matcher(message).replaceAll(VALUE))
                 .replaceAll(
@@ -110,13 +127,17 @@ public final class Masks {
     }
 
     /**
-     * A part of a span's name that is known to have few values.
+     * A piece of a span's name that is known to have few values, and so is protected from masking.
      *
-     * @param shown what the operation has in its place
+     * @param sent the piece as the span's name has it
+     * @param shown what the operation's name has in its place
      */
     record Part(String sent, String shown) {}
 
-    /** As {@link #ofName(String)}, but does not mask some parts, if the name has them. */
+    /**
+     * Masks a name as {@link #ofName(String)} does, but leaves the given parts unmasked where the
+     * name has them.
+     */
     static String ofName(String name, Part... parts) {
         String text = cut(name, MAX_READ);
         for (int i = 0; i < parts.length; i++) {
@@ -133,12 +154,18 @@ public final class Masks {
         return cut(text, MAX_LENGTH);
     }
 
-    /** Has slashes, so that the query of a URL is still recognized after it. */
+    /**
+     * The text that replaces a protected part during masking. It has slashes, so that the query of
+     * a URL is still recognized after it.
+     */
     private static String standIn(int part) {
         return "/" + (char) (STAND_IN + part) + "/";
     }
 
-    /** The first place of a part at which it cuts no word; -1 if there is none. */
+    /**
+     * The first position at which a text has {@code part} without cutting a word; -1 if there is
+     * none.
+     */
     private static int indexOfWhole(String text, String part) {
         int at = part.isEmpty() ? -1 : text.indexOf(part);
         while (at >= 0 && (isInWord(text, at) || isInWord(text, at + part.length()))) {
@@ -154,7 +181,7 @@ public final class Masks {
                 && Character.isLetterOrDigit(text.charAt(at));
     }
 
-    /** The text with its numbers and the ids in its words masked, and cut. */
+    /** Masks the numbers of a text and the ids in its words, and cuts it to {@link #MAX_LENGTH}. */
     static String ofWords(String text) {
         StringBuilder out = new StringBuilder();
         int at = 0;
@@ -177,7 +204,10 @@ public final class Masks {
         return cut(out.toString(), MAX_LENGTH);
     }
 
-    /** The end of the digits at a position, with a sign and single dots and dashes. */
+    /**
+     * The end of the number that begins at a position. A number may have a minus sign, and single
+     * dots and dashes between its digits.
+     */
     private static int afterNumber(String text, int from) {
         int end = text.startsWith("-", from) && isDigit(text, from + 1) ? from + 1 : from;
         while (isDigit(text, end)
@@ -193,7 +223,10 @@ public final class Masks {
         return at < text.length() && Ids.isDigit(text.charAt(at));
     }
 
-    /** A loopback address, a version, an HTTP status, or a port. */
+    /**
+     * Whether a number in a text stays unmasked, because it is a loopback address, a version, an
+     * HTTP status or a port.
+     */
     private static boolean isConstant(String text, int from, int to) {
         return (text.startsWith("127.", from) && LOOPBACK.matcher(text).region(from, to).matches())
                 || (from > 1
@@ -204,7 +237,7 @@ public final class Masks {
                 || (text.startsWith(":", from - 1) && HOST.matcher(text).region(0, from).find());
     }
 
-    /** A text of at most a length, which ends in "…" if it was longer. */
+    /** Cuts a text to at most {@code length} characters. A text that was longer ends in "…". */
     public static String cut(String text, int length) {
         if (text.length() <= length) {
             return text;
@@ -231,7 +264,7 @@ public final class Masks {
         return field + " =~ " + literal(regex);
     }
 
-    /** A text in the quotes of TraceQL. */
+    /** Quotes a text as a TraceQL string literal. */
     public static String literal(String text) {
         return new Static.StringValue(text).text();
     }

@@ -21,8 +21,9 @@ import java.util.function.LongToIntFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Numbers the names that are made from the values of one table, and their parts. Its functions work
- * on texts once for each distinct value, and after that only on numbers, without allocating. Not
+ * Gives an id to each name that is made from the values of one table, and to each piece of such a
+ * name. The functions that this class returns process the text of a distinct value once and
+ * remember the result, so that further spans cost only look-ups of numbers, without allocation. Not
  * thread-safe.
  */
 public final class NameList {
@@ -35,7 +36,7 @@ public final class NameList {
     private final List<String> texts = new ArrayList<>(List.of(""));
     private final Map<String, Integer> ids = new HashMap<>(Map.of("", NONE));
 
-    /** The id of a text; equal texts have the same. */
+    /** The id of a text, which is added if it is new. Equal texts have equal ids. */
     public int idOf(String text) {
         return ids.computeIfAbsent(
                 text,
@@ -49,19 +50,25 @@ public final class NameList {
         return texts.get(id);
     }
 
-    /** The texts by id, those of parts included. */
+    /** All texts by id, including those that are only pieces of names. */
     public ByteStrings strings() {
         return ByteStrings.of(texts.toArray(String[]::new));
     }
 
-    /** From the ids of two texts to the id of what a function makes of them. */
+    /**
+     * Returns a cached form of {@code function} that takes the ids of two texts, and gives the id
+     * of the result.
+     */
     public IntBinaryOperator combining(BinaryOperator<String> function) {
         LongToIntFunction cache =
                 cached(pair -> idOf(function.apply(text((int) (pair >> 32)), text((int) pair))));
         return (left, right) -> cache.applyAsInt((long) left << 32 | right);
     }
 
-    /** Likewise from a position in a dictionary and the id of a text. */
+    /**
+     * Returns a cached form of {@code function} that takes a position in a dictionary and the id of
+     * a text, and gives the id of the result.
+     */
     IntBinaryOperator combining(ByteStrings dictionary, BinaryOperator<String> function) {
         Map<Long, Integer> all = new HashMap<>();
         Function<Long, Integer> make =
@@ -70,12 +77,16 @@ public final class NameList {
                                 function.apply(
                                         dictionary.text((int) (pair >> 32)),
                                         text(pair.intValue())));
-        // A table can have thousands of such pairs, which would evict each other from the cache.
+        // A table can have thousands of such pairs, which would evict each other from the small
+        // cache, so a map keeps them all.
         LongToIntFunction cache = cached(pair -> all.computeIfAbsent(pair, make));
         return (position, id) -> cache.applyAsInt((long) position << 32 | id);
     }
 
-    /** From the positions in a dictionary to the id of what a function makes of their texts. */
+    /**
+     * Returns a cached form of {@code function} that takes a position in a dictionary, and gives
+     * the id of the result.
+     */
     public IntUnaryOperator mapping(ByteStrings dictionary, UnaryOperator<String> function) {
         int[] known = new int[dictionary.size()];
         return position -> {
@@ -87,8 +98,10 @@ public final class NameList {
     }
 
     /**
-     * From the owners of an attribute with several spellings to the id of what a function makes of
-     * its text or integer. A column is read only when an owner lacks all that are preferred to it.
+     * Returns a function from an owner, such as a span, to the id of what {@code function} makes of
+     * the text or integer in one of its attributes. {@code keys} are the attribute's spellings, the
+     * preferred one first. The column of a key is read only when the earlier keys give no name for
+     * some owner.
      */
     public IntUnaryOperator attribute(
             TraceTable table,
@@ -98,7 +111,10 @@ public final class NameList {
         return new AttributeNames(table, scope, keys.iterator(), function);
     }
 
-    /** Most spellings are not in a table, and cost nothing once that is known. */
+    /**
+     * Looks up an attribute under its alternative keys. Most of the keys are not in a table, and
+     * cost nothing once that is known.
+     */
     private final class AttributeNames implements IntUnaryOperator {
         private final TraceTable table;
         private final AttributeScope scope;

@@ -57,7 +57,10 @@ public final class Operations {
                                                             AttributeScope.SPAN, key, true)))
                     .toList();
 
-    /** In lower case, the last three are also what GraphQL and database drivers call spans. */
+    /**
+     * Matches a span name that is only an HTTP method. QUERY, TRACE and CONNECT count only in
+     * capitals or after "HTTP", because GraphQL and database drivers use these words in lower case.
+     */
     private static final Pattern ONLY_METHOD =
             Pattern.compile(
                     "(?i)(HTTP )?(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)|HTTP"
@@ -65,10 +68,13 @@ public final class Operations {
 
     private static final String HANDLER = "request handler";
 
-    /** Joins the values of several attributes into one text. */
+    /** Separates the values of several attributes when they are joined into one text. */
     private static final String SEPARATOR = "\0";
 
-    /** Bounds the work for a route, and for parents that form a cycle. */
+    /**
+     * The most ancestors that are searched for the server span of a route. This bounds the work,
+     * also if parents form a cycle.
+     */
     private static final int MAX_ROUTE_DEPTH = 32;
 
     private final TraceTable table;
@@ -91,13 +97,16 @@ public final class Operations {
     private final IntBinaryOperator withRoute =
             names.combining((method, route) -> (method + " " + route).strip());
 
-    /** By the position of a span's name: whether a mask changes it. */
+    /** Tells whether masking changes a span name, given by its position in the dictionary. */
     private final IntPredicate isChanged;
 
-    /** By the id of a statement's name. */
+    /** Tells whether the name of a statement, given by its id, was cut before its table. */
     private final IntPredicate lacksTable = once(id -> Statements.lacksTable(names.text(id)));
 
-    /** By server span; null until one lacks a route of its own. */
+    /**
+     * For each server span, the id of the longest route among the spans below it; null until a
+     * server span lacks a route of its own.
+     */
     private int[] routesBelow;
 
     /** The operations of a table. */
@@ -137,7 +146,7 @@ public final class Operations {
         withTable = names.combining(Operations::withTable);
     }
 
-    /** Runs a test once for each number. */
+    /** Returns a form of a test that runs only once for each number, and remembers the result. */
     private static IntPredicate once(IntPredicate test) {
         BitSet tested = new BitSet();
         BitSet passed = new BitSet();
@@ -151,21 +160,26 @@ public final class Operations {
     }
 
     /**
-     * A masked name.
+     * Masks a span's name, but protects the values of attributes that are known to have few values.
      *
-     * @param values the template of the path, which may be "", and then the other parts
+     * @param values the template of the path, which may be "", and then the other protected values,
+     *     joined by {@link #SEPARATOR}
      */
     private static String withParts(String name, String values) {
         String[] texts = values.split(SEPARATOR, Conventions.NAME_PARTS.size() + 1);
         Masks.Part[] parts = new Masks.Part[texts.length];
         Arrays.setAll(
                 parts, i -> new Masks.Part(texts[i], i == 0 ? Routes.nameOf(texts[i]) : texts[i]));
-        // The longest first, since the name of a model can begin with that of another.
+        // The longest part goes first, since the name of one AI model can begin with that of
+        // another.
         Arrays.sort(parts, Comparator.comparingInt(part -> -part.sent().length()));
         return Masks.ofName(name, parts);
     }
 
-    /** Spans are called like "SELECT orders", but also only "SELECT", or after their database. */
+    /**
+     * Names a statement that was cut before its table with the help of its span's name. Spans have
+     * names such as "SELECT orders", but also only "SELECT", or the name of their database.
+     */
     private static String withTable(String statement, String name) {
         if (name.isEmpty() || statement.regionMatches(true, 0, name, 0, name.length())) {
             return statement;
@@ -200,7 +214,10 @@ public final class Operations {
         return new StringColumn(ids, names.strings());
     }
 
-    /** The same for the spans of one operation. Only what is asked for is named. */
+    /**
+     * The id of a span's operation, equal for all spans of one operation. Names are computed only
+     * for the spans that are asked for.
+     */
     public int idOf(int span) {
         if (kinds[span] != SpanKind.SERVER.code()) {
             int statement = statement(span);
@@ -235,7 +252,10 @@ public final class Operations {
         };
     }
 
-    /** Reads attributes only for the names that a mask changes. */
+    /**
+     * The id of a span's masked name. The attributes that protect parts of a name are read only if
+     * masking changes the name.
+     */
     private int maskedName(int span) {
         int masked = maskedNames.applyAsInt(sentNames[span]);
         if (!isChanged.test(sentNames[span])) {
@@ -277,7 +297,10 @@ public final class Operations {
                 || kinds[span] == SpanKind.UNSPECIFIED.code();
     }
 
-    /** Middleware has the beginning of a route, or a wildcard. */
+    /**
+     * Whether a route is longer than another; ties go by alphabetical order. The longest route is
+     * the handler's, since middleware has only the beginning of a route, or a wildcard.
+     */
     private static boolean isMoreSpecific(String route, String other) {
         return route.length() == other.length()
                 ? route.compareTo(other) > 0

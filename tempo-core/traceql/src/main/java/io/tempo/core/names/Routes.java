@@ -4,8 +4,8 @@ import java.util.regex.Pattern;
 
 /**
  * Names the template of a URL's path, such as {@code /api/2/issues/{key}}. Templates have few
- * values, so their numbers stay. Some frameworks report the path itself as the route, or the path
- * up to a nested router, so what is clearly an id is still masked.
+ * values, so the numbers in them are not masked. Some frameworks report the path itself as the
+ * route, or the path up to a nested router, so what is clearly an id is still masked.
  */
 final class Routes {
 
@@ -15,10 +15,13 @@ final class Routes {
     private static final Pattern VERSION =
             Pattern.compile("\\d{1,3}(?:\\.\\d{1,3}){0,2}|20\\d\\d(?:-\\d\\d){0,2}");
 
-    /** The segment before a version; "" is the one before the first slash. */
+    /**
+     * Matches a segment of a path that a version may follow. The empty segment is the one before
+     * the first slash.
+     */
     private static final Pattern BEFORE_VERSION = Pattern.compile("(?i)|api|rest|v|version");
 
-    /** In a template, this is a word such as form1099, and no id. */
+    /** Matches a word with a number, such as form1099, which in a template is not an id. */
     private static final Pattern NUMBERED = Pattern.compile("[a-zA-Z]{3,}\\d{1,4}");
 
     /** A question mark that begins the query of a URL, and is no part of a pattern. */
@@ -49,7 +52,10 @@ final class Routes {
         return String.join("/", segments);
     }
 
-    /** Without a parameter, only the place of a number tells a version from an id. */
+    /**
+     * Names a path that has no parameter. Only the position of a number then tells a version, as in
+     * {@code /api/2/issues}, from an id.
+     */
     private static String ofPath(String route, String[] segments) {
         for (int i = 1; i < segments.length; i++) {
             // A plain number is often an id at the beginning or the end of a path.

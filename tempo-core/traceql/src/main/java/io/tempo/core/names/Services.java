@@ -38,7 +38,7 @@ public final class Services {
     private final int[] resources;
     private final int[] byResource;
 
-    /** Takes time by the resources of the table. */
+    /** Reads the services of a table, in time linear in the number of its resources. */
     public Services(TraceTable table) {
         IntUnaryOperator name = attribute(table, TraceTable.SERVICE_NAME);
         IntUnaryOperator namespace = attribute(table, NAMESPACE);
@@ -54,7 +54,10 @@ public final class Services {
         return names.attribute(table, AttributeScope.RESOURCE, List.of(key), text -> text);
     }
 
-    /** The same for the spans of one service; {@link NameList#NONE} if it has no name. */
+    /**
+     * The id of a span's service, equal for all spans of one service; {@link NameList#NONE} if the
+     * service has no name.
+     */
     public int idOf(int span) {
         return byResource[resources[span]];
     }
@@ -65,9 +68,10 @@ public final class Services {
     }
 
     /**
-     * A column with the full name of another span's service in the row of each span.
+     * A column that has, in the row of each span, the full name of the service of another span,
+     * such as its parent.
      *
-     * @param other gives that span, or -1 for the value ""
+     * @param other gives the other span for each span, or -1 for the value ""
      */
     public StringColumn column(int spanCount, IntUnaryOperator other) {
         int[] ids = new int[spanCount];
@@ -102,7 +106,7 @@ public final class Services {
                 .replace("%25", "%");
     }
 
-    /** Whether the name in an answer, short or full, can be that of a service. */
+    /** Whether a name in an answer, short or full, can denote the service with this full name. */
     public static boolean isShownAs(String fullName, String shown) {
         return fullName.equals(shown) || nameIn(fullName).equals(shown);
     }
@@ -112,8 +116,8 @@ public final class Services {
     }
 
     /**
-     * From a full name to the name in answers: {@code service.name}, unless two of these services
-     * share that.
+     * Returns a function from a full name to the name that answers show. That is {@code
+     * service.name}, unless two of the given services share it; these keep their full names.
      */
     public static UnaryOperator<String> shortener(Collection<String> fullNames) {
         Map<String, Long> uses =
@@ -123,8 +127,9 @@ public final class Services {
     }
 
     /**
-     * The TraceQL condition for the spans of a service. Without a namespace, it is one that indexes
-     * answer, and that also finds the name in any namespace.
+     * The TraceQL condition for the spans of a service. For a service without a namespace the
+     * condition tests {@code resource.service.name}, which indexes can answer, and so it also finds
+     * that name in any namespace.
      */
     public static String condition(String fullName) {
         return hasNamespace(fullName)

@@ -8,19 +8,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Names a query by its SQL: without comments and values, and with {@code …} for the lists of
- * columns, which would hide the table. Statements that differ only in the number of values in a
- * list have one name.
+ * Names a database query by its SQL: without comments and values, and with {@code …} for long lists
+ * of columns, which would hide the table. Statements that differ only in the number of values in a
+ * list have one name. For example, {@code SELECT * FROM orders WHERE id IN (1, 2, 3)} becomes
+ * {@code SELECT * FROM orders WHERE id IN (?)}.
  */
 public final class Statements {
 
-    /** The characters that are read once, in search of a table. */
+    /**
+     * The most characters of a statement that are scanned, in a single pass, to remove values and
+     * find the table.
+     */
     private static final int MAX_SCANNED = 64_000;
 
-    /** The characters that patterns are tried on. */
+    /** The most characters of a statement on which the patterns that shorten lists are tried. */
     private static final int MAX_READ = 8000;
 
-    /** Lists of columns up to this length stay, such as {@code count(*)}. */
+    /** Lists of columns that are shorter than this stay in the name, such as {@code count(*)}. */
     private static final int SHORT_LIST = 24;
 
     /** A statement that only prepares the next one, as Entity Framework sends before writes. */
@@ -32,7 +36,10 @@ public final class Statements {
     private static final Pattern SETTINGS =
             Pattern.compile("(?i)(?:" + SETTING + "(?=\\S)){1,20}+");
 
-    /** How SQL begins. Verbs that caches have too, such as "set", are left out. */
+    /**
+     * Matches the beginning of an SQL statement. Verbs that caches have too, such as "set", are
+     * left out.
+     */
     private static final Pattern BEGINNING =
             Pattern.compile(
                     "(?is)[\\s({]*+(?:(?:/\\*.*?\\*/|--[^\\n]*+|"
@@ -43,11 +50,14 @@ public final class Statements {
                             + "|revoke|refresh\\s+materialized|lock\\s+tables?"
                             + "|copy\\s.{1,2000}?\\s(?:from|to))[\\s*(]");
 
-    /** What precedes a table or a procedure. */
+    /** Matches a keyword that precedes the name of a table or a procedure. */
     private static final Pattern TARGET =
             Pattern.compile("(?i)\\b(?:from|into|update|table|call|exec|execute) ");
 
-    /** A statement that ends with a name which its client has made up, often from a counter. */
+    /**
+     * Matches a statement that ends with a name which its client has made up, often from a counter,
+     * such as {@code SAVEPOINT sp_17}.
+     */
     private static final Pattern HANDLE =
             Pattern.compile(
                     "(?i)^((?:release |rollback to )?savepoint|release|rollback"
@@ -55,14 +65,20 @@ public final class Statements {
 
     private static final Pattern QUERY = Pattern.compile("(?i)\\(*+(?:select|with)\\b");
 
-    /** More than a verb, which also begins names such as "update user" and "DELETE /cart". */
+    /**
+     * Matches SQL within a span's name. A verb alone is not enough, since names such as "update
+     * user" and "DELETE /cart" begin with one too.
+     */
     private static final Pattern IN_NAME =
             Pattern.compile(
                     "(?is)\\b(?:select\\s.{0,2000}?\\sfrom|insert\\s+into|update\\s+\\S+\\s+set|delete\\s+from)\\s");
 
     private static final Pattern VALUES = Pattern.compile("\\?(?:(?:::\\w++)?+ ?, ?\\?)++");
 
-    /** A row without its closing parenthesis, which the last one of a cut statement lacks. */
+    /**
+     * The pattern of a row of values without its closing parenthesis, which the last row of a
+     * truncated statement lacks.
+     */
     private static final String ROW = "\\((?:[^()]++|\\([^()]*+\\)?)*+";
 
     private static final Pattern ROWS =
@@ -78,7 +94,10 @@ public final class Statements {
 
     private static final Pattern PLAIN_BACKSLASH = Pattern.compile("(?i)escape '\\\\'(?!')");
 
-    /** Every block has the same thousands of statements. The keys have no values. */
+    /**
+     * Caches the names of statements, because every block has the same thousands of them. The keys
+     * are statements whose values have been removed.
+     */
     private static final LoadingCache<String, String> NAMES =
             CacheBuilder.newBuilder()
                     .maximumWeight(4 << 20)
@@ -125,13 +144,13 @@ public final class Statements {
         return BEGINNING.matcher(statement).lookingAt();
     }
 
-    /** Whether a name has a statement in it. */
+    /** Whether a span's name contains an SQL statement. */
     public static boolean isIn(String name) {
-        // Few other names have three words.
+        // A statement has at least three words and few other names do, so test that first.
         return name.indexOf(' ') != name.lastIndexOf(' ') && IN_NAME.matcher(name).find();
     }
 
-    /** The text without values and long lists. */
+    /** The SQL without its values and long lists. */
     static String masked(String sql) {
         return shortened(withoutValues(sql));
     }
@@ -210,7 +229,10 @@ public final class Statements {
         return at < 0 ? sql.length() : at + closing.length();
     }
 
-    /** Whether a backslash escapes a quote, as in MySQL. In standard SQL, it can end a text. */
+    /**
+     * Guesses whether a backslash escapes a quote in this statement, as in MySQL. In standard SQL a
+     * backslash can be the last character of a string.
+     */
     private static boolean hasEscapes(String sql) {
         if (!sql.contains("\\'")) {
             return true;
@@ -238,7 +260,10 @@ public final class Statements {
         return sql.length();
     }
 
-    /** MySQL has texts in double quotes, and others have names in them, as in "t"."id". */
+    /**
+     * Whether no dot follows a text in double quotes, so that it may be a value. MySQL has strings
+     * in double quotes, while other databases have names in them, as in "t"."id".
+     */
     private static boolean isLone(String sql, int opening) {
         return !sql.startsWith(".", afterQuoted(sql, opening, true));
     }
@@ -248,7 +273,9 @@ public final class Statements {
         return at > 0 && out.charAt(out.charAt(at) == ' ' ? at - 1 : at) == '=';
     }
 
-    /** A negative number, or a placeholder such as $1, :1, @p1 and %s. */
+    /**
+     * Whether a negative number or a placeholder, such as $1, :1, @p1 and %s, begins at a position.
+     */
     private static boolean beginsValue(String sql, int at, char last) {
         char next = at + 1 < sql.length() ? sql.charAt(at + 1) : ' ';
         return switch (sql.charAt(at)) {

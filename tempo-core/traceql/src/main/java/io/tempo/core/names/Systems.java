@@ -6,9 +6,9 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What is known of databases, brokers and providers of models. Their names are the values of {@code
- * db.system.name}, {@code messaging.system} and {@code gen_ai.provider.name} in OpenTelemetry's
- * semantic conventions.
+ * The known databases, brokers and providers of AI models, with their spellings, default ports and
+ * query languages. Their names are the values of {@code db.system.name}, {@code messaging.system}
+ * and {@code gen_ai.provider.name} in OpenTelemetry's semantic conventions.
  */
 final class Systems {
 
@@ -16,14 +16,14 @@ final class Systems {
     enum Language {
         SQL,
         OTHER,
-        /** Only the statement tells. */
+        /** The system may or may not use SQL, so each statement is judged by its first words. */
         UNKNOWN
     }
 
     /**
-     * A system.
+     * A known system.
      *
-     * @param port its default; "" if it has none
+     * @param port its default port; "" if it has none
      * @param aliases its lower-case names in earlier conventions and in libraries
      */
     private record Known(String name, Language language, String port, List<String> aliases) {}
@@ -91,7 +91,10 @@ final class Systems {
                     other("mistral_ai", "", "mistralai"),
                     other("x_ai", "", "xai"));
 
-    /** An SDK may name only the provider, and the HTTP client below it only the host. */
+    /**
+     * The providers of AI models by the hosts of their APIs. An SDK may name only the provider and
+     * the HTTP client below it only the host, and both should get one name.
+     */
     private static final Map<String, String> PROVIDERS_BY_HOST =
             Map.of(
                     "api.openai.com", "openai",
@@ -139,7 +142,10 @@ final class Systems {
                 : Language.UNKNOWN;
     }
 
-    /** Some clients report a default port and others do not, for the same server. */
+    /**
+     * Whether a port is the default of HTTP, HTTPS or a system. Names leave such a port out,
+     * because some clients report it and others do not.
+     */
     static boolean isDefaultPort(String system, String port) {
         return port.equals("80") || port.equals("443") || port.equals(portOf(system));
     }
@@ -157,12 +163,12 @@ final class Systems {
     /** The database in a {@code db.namespace}, as earlier conventions named it; "" for none. */
     static String databaseIn(String system, String namespace) {
         return switch (system) {
-            // The schema follows the database.
+            // The namespace is "database|schema".
             case "postgresql", "cockroachdb", "aws.redshift" -> namespace.split("\\|", -1)[0];
-            // The instance precedes it.
+            // The namespace is "instance|database".
             case "microsoft.sql_server", "oracle.db" ->
                     namespace.substring(namespace.lastIndexOf('|') + 1);
-            // Many clients leave the default out.
+            // Many clients leave out the default database, 0.
             case "redis", "valkey" -> namespace.equals("0") ? "" : namespace;
             default -> namespace;
         };

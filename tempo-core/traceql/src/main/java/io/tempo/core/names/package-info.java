@@ -1,6 +1,7 @@
 /**
- * The one name of an operation, of a service and of a dependency. TraceQL has them as {@code
- * span:operation}, {@code span:service} and {@code span:callTarget}. Rollups store them, so other
- * rules need a new version of those.
+ * Gives each operation, service and dependency one name, however its spans were instrumented.
+ * TraceQL has these names as {@code span:operation}, {@code span:service} and {@code
+ * span:callTarget}. Rollups store them, so a change to these rules needs a new version of the
+ * rollups.
  */
 package io.tempo.core.names;

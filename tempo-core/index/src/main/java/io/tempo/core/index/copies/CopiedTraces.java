@@ -16,20 +16,22 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Chooses the traces of an excerpt: those with further parts in other blocks, then those with
- * errors as far as there is room. The choice only affects speed.
+ * Chooses the traces of a row group that go into its copy file: first those with further fragments
+ * in other blocks, then those with errors, as far as there is room. The choice only affects speed.
  */
 final class CopiedTraces {
 
-    /** An excerpt has at most one span in so many. */
+    /** A copy file has at most this fraction (1/n) of its row group's spans. */
     private static final int MAX_PART = 14;
 
-    /** A smaller row group has so few pages that an excerpt saves little. */
+    /**
+     * A row group with fewer spans gets no copy file: it has so few pages that a copy saves little.
+     */
     private static final int LEAST_SPANS = 20_000;
 
     private CopiedTraces() {}
 
-    /** The rows of these traces in a row group, ascending. */
+    /** The rows of the traces to copy, ascending; {@code split} has the ids of the split traces. */
     static int[] of(TraceTable table, TraceIds split) {
         if (table.spanCount() < LEAST_SPANS) {
             return new int[0];
@@ -42,7 +44,8 @@ final class CopiedTraces {
         int[] firstSpan = table.traceSpanStart();
         BitSet chosen = new BitSet();
         int spareSpans = table.spanCount() / MAX_PART;
-        // A query gains only if the excerpt has all its traces, so groups are not cut.
+        // A query gains only if the copy file has all its traces, so a group is copied whole or not
+        // at all.
         for (int[] traces : groups) {
             int spans =
                     Arrays.stream(traces)
@@ -57,7 +60,10 @@ final class CopiedTraces {
         return chosen.stream().toArray();
     }
 
-    /** For each span name, the traces in which it has an error; the rarest first. */
+    /**
+     * For each span name, the traces in which a span of that name has an error. The name with the
+     * fewest such traces comes first.
+     */
     private static List<int[]> withErrors(TraceTable table) {
         IntFunction<SpanOutcome> outcomes = SpanOutcomes.of(table);
         int[] names = table.strings(TraceTable.StringField.SPAN_NAME).ids();

@@ -19,10 +19,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Writes and lists the excerpts of a block. Day files have none. */
+/**
+ * The part of an index with trace copies: writes and lists the copy files of a block. Day files
+ * have no trace copies.
+ */
 public final class TraceCopiesPart implements IndexPart {
 
-    /** One page, which lists the excerpts. */
+    /** The stored name of this part. Its one page lists the copy files. */
     static final String DIRECTORY = "excerpts.1";
 
     private static final double MAX_SHARE_OF_ROW_GROUP = 0.125;
@@ -37,13 +40,13 @@ public final class TraceCopiesPart implements IndexPart {
         }
     }
 
-    /** The part for a block that shares these traces with others. */
+    /** Creates the part for a block that shares the traces in {@code split} with other blocks. */
     public TraceCopiesPart(TraceIds split) {
         this.split = split;
     }
 
     /**
-     * The excerpts in the index of a block, by ascending row group.
+     * The copy files in the index of a block, by ascending row group.
      *
      * @throws IOException if the index is missing or damaged
      */

@@ -15,7 +15,10 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 
-/** Which traces the excerpt of a row group has, and where it is in the index. Immutable. */
+/**
+ * Describes the copy file of a row group: which traces it has, and where it is in the index file.
+ * Immutable.
+ */
 public final class TraceCopyFile {
 
     private static final int FIXED_BYTES = 200;
@@ -68,17 +71,22 @@ public final class TraceCopyFile {
         return rowGroup;
     }
 
-    /** Where the excerpt has a row of its row group; negative if it does not have it. */
+    /**
+     * The position in the copy file of a row of the row group; negative if that row was not copied.
+     */
     public int positionOf(int row) {
         return Arrays.binarySearch(rows, row);
     }
 
-    /** Whether any of some ids is within the range of its own. */
+    /** Whether any of some ids lies between the first and the last trace id of the copy file. */
     public boolean mayHaveAny(TraceIds ids) {
         return !ids.between(first, last).isEmpty();
     }
 
-    /** Heap bytes for {@link #fetch}: the page, and as much again for its copy and its footer. */
+    /**
+     * The heap bytes that {@link #fetch} needs: the page, and as much again for its copy and its
+     * footer.
+     */
     public int bytes() {
         return Ints.saturatedCast(2L * page.rawLength());
     }

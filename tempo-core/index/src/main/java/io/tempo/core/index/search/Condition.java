@@ -9,8 +9,10 @@ import io.tempo.core.traceql.engine.TextComparison;
 import java.util.List;
 
 /**
- * What a row group must have for a query to find anything in it; {@link Conditions} derives it. The
- * parts of a condition need not hold for the same span. Immutable.
+ * What a row group must have for a query to find anything in it; {@link Conditions} derives this
+ * from the query. The operands of a condition need not hold for the same span: the condition of
+ * <code>{ span.a = 1 &amp;&amp; span.b = 2 }</code> holds if one span has {@code a = 1} and another
+ * has {@code b = 2}. Immutable.
  */
 public sealed interface Condition {
     /** Excludes nothing. */
@@ -22,11 +24,12 @@ public sealed interface Condition {
     /** Some operand holds. */
     record AnyOf(List<Condition> operands) implements Condition {}
 
-    /** There is a field with this name in the summary. */
+    /** The row group has the field with this {@linkplain FieldNames name}. */
     record Exists(String field) implements Condition {}
 
     /**
-     * A value of the field, or an element of one, compares so.
+     * The comparison with the literal is true for some value of the field, or for an element of an
+     * array value.
      *
      * @param operator {@code =}, {@code =~} or an ordering
      * @param literal a string, a number or a boolean
@@ -35,18 +38,19 @@ public sealed interface Condition {
     record Comparison(String field, Operator operator, Static literal, TextComparison text)
             implements Condition {}
 
-    /** Each word is in some value. None of them can be an id. */
+    /** Each word occurs in some value. Only for searches in which no word can be an id. */
     record HasWords(SearchWords words) implements Condition {}
 
     /**
-     * A needle has this string or number. Unlike the others, this excludes row groups that have the
-     * value without a needle, so it only tells where to look first.
+     * The value index has the hash of this string or number. Unlike the other conditions, this one
+     * also excludes row groups that have the value but left it out of the value index, so it only
+     * tells where to look first.
      */
     record HasValueHash(Static value) implements Condition {}
 
     /** The trace state of a span has a sampling threshold above zero. */
     record HasThreshold() implements Condition {}
 
-    /** There are spans of this trace. */
+    /** The row group has spans of this trace. */
     record HasTrace(TraceId id) implements Condition {}
 }

@@ -16,14 +16,14 @@ import java.util.List;
 
 /**
  * Finds the row groups of a file in which a condition may hold. It may keep a row group wrongly,
- * but never drops one wrongly. A comparison reads at most a page of values and a page of needles.
- * Thread-safe.
+ * but never drops one wrongly. A comparison reads at most a page of values and a page of the value
+ * index. Thread-safe.
  */
 final class ConditionMatcher {
-    /** Alternatives whose pages are read at the same time. */
+    /** The most operands of an {@code AnyOf} whose pages are read at the same time. */
     private static final int CONCURRENT_ALTERNATIVES = 8;
 
-    /** From here on, different integers can become the same float. */
+    /** From this magnitude on, different integers can become the same 64-bit float. */
     private static final double INEXACT = 0x1p53;
 
     private static final int ALL_STRIPES = (1 << Stripes.COUNT) - 1;
@@ -70,7 +70,10 @@ final class ConditionMatcher {
         return kept;
     }
 
-    /** Whether it probably excludes nearly everything, so that no other pages are read. */
+    /**
+     * Whether a condition probably excludes nearly all row groups. Such conditions are tested
+     * first, so that the pages for the others need not be read.
+     */
     private boolean isRare(Condition condition) {
         return switch (condition) {
             case Condition.AllOf all -> all.operands().stream().anyMatch(this::isRare);
@@ -126,7 +129,7 @@ final class ConditionMatcher {
         return kept;
     }
 
-    /** The given row groups for which a comparison is looked up in the needles. */
+    /** The given row groups for which a comparison is looked up in the value index. */
     private BitSet hashed(Comparison comparison, BitSet among) {
         if (comparison.operator() != Operator.EQUAL || FieldNames.isDuration(comparison.field())) {
             return new BitSet();
@@ -139,8 +142,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * The stripes of a row group in which it may hold, a bit for each. All of a condition holds
-     * within one trace, and so within one stripe.
+     * The stripes of a row group in which a condition may hold, with a bit for each stripe. All
+     * operands of a condition hold within one trace, and so within one stripe.
      */
     int stripes(Condition condition, int rowGroup) throws IOException {
         BitSet only = new BitSet();
@@ -191,7 +194,10 @@ final class ConditionMatcher {
         };
     }
 
-    /** Keeps the row groups that have the needle, and those whose needles do not tell. */
+    /**
+     * Keeps the row groups of {@code among} for which the value index has the hash, and those that
+     * are not in {@code hashed}, about which the value index says nothing.
+     */
     private BitSet byValueHashes(long hash, BitSet among, BitSet hashed) throws IOException {
         BitSet kept = RowGroups.without(among, hashed);
         if (among.intersects(hashed)) {
@@ -244,7 +250,10 @@ final class ConditionMatcher {
         };
     }
 
-    /** Whether it may hold for a number in a range. Rounding to floats keeps the order. */
+    /**
+     * Whether a comparison may hold for some number from {@code min} to {@code max}. Rounding to
+     * floats keeps the order of numbers, but can make large ones equal.
+     */
     private static boolean mayHold(Comparison comparison, double min, double max) {
         double literal = comparison.literal().number();
         boolean isExact = Math.abs(literal) < INEXACT;

@@ -32,8 +32,9 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Derives the {@link Condition} of a query. Negations exclude nothing. Neither does a stage whose
- * evaluation can fail, such as one with a division: the error is part of the answer.
+ * Derives from a query the {@link Condition} by which an index excludes row groups. Negations
+ * exclude nothing. A stage whose evaluation can fail, such as one with a division, also excludes
+ * nothing, because its error is part of the answer.
  */
 public final class Conditions {
     private boolean mayFail;
@@ -45,7 +46,10 @@ public final class Conditions {
         return anyOf(query.pipelines().map(Conditions::of).toList());
     }
 
-    /** The condition of the stages of a validated pipeline that filter before all others. */
+    /**
+     * The condition of a validated pipeline. Only its leading filter stages count, up to the first
+     * one that can fail.
+     */
     public static Condition of(Pipeline pipeline) {
         Conditions conditions = new Conditions();
         List<Condition> stages = new ArrayList<>();
@@ -63,8 +67,8 @@ public final class Conditions {
     }
 
     /**
-     * Where the first word of a {@code words()} filter is a whole rare value or a trace id; empty
-     * for other filters.
+     * The condition that the first word of a {@code words()} filter is in the value index, as a
+     * whole value or as a trace id; empty for other filters.
      */
     public static Optional<Condition> ofExactWord(Pipeline filter) {
         if (!(filter.stages().getFirst()

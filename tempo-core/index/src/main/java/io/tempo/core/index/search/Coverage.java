@@ -7,21 +7,26 @@ import java.io.IOException;
 import java.util.BitSet;
 
 /**
- * For which row groups a file has what.
+ * Says for which row groups the content of an index file is complete. Each component is a set of
+ * row groups.
  *
- * @param fields the summary has all their fields
- * @param tags and each of their traces, resources and scopes has spans, so that it has exactly the
- *     tags that a scan finds
- * @param values the needles have all values of all their attributes and text intrinsics
- * @param traceIds the needles have their trace ids
- * @param striped their needles name stripes
+ * @param fields the row groups of which the summary has all fields
+ * @param tags the row groups of {@code fields} in which each trace, resource and scope has spans,
+ *     so that the summary has exactly the tags that a scan finds
+ * @param values the row groups of which the value index has all values of attributes and text
+ *     intrinsics
+ * @param traceIds the row groups of which the value index has the trace ids
+ * @param striped the row groups whose value hashes name stripes
  */
 record Coverage(BitSet fields, BitSet tags, BitSet values, BitSet traceIds, BitSet striped) {
     Coverage() {
         this(new BitSet(), new BitSet(), new BitSet(), new BitSet(), new BitSet());
     }
 
-    /** Adds those of another file, whose row groups begin at a number. */
+    /**
+     * Adds the coverage of another file, whose row groups are numbered from {@code firstRowGroup}
+     * here.
+     */
     void addAll(Coverage other, int firstRowGroup) {
         RowGroups.addAll(fields, other.fields, firstRowGroup);
         RowGroups.addAll(tags, other.tags, firstRowGroup);

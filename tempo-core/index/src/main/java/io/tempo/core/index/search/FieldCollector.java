@@ -13,12 +13,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Takes the values of one field of a row group after the other, and makes their needles and their
- * entry for the summary. A value that was seen shortly before costs one look into a small table,
- * others a hash; objects are made only while the field has few values. Not thread-safe.
+ * Collects the values of a row group, one field at a time, and makes each field's value hashes and
+ * its entry in the summary. A value that was seen shortly before costs one look-up in a small
+ * table, and any other value costs a hash. Objects are made only while the field has few values.
+ * Not thread-safe.
  */
 final class FieldCollector {
-    /** A field with more values in a row group is not listed. */
+    /** If a field has more distinct values in a row group, the summary does not list them. */
     private static final int MAX_LISTED = 1000;
 
     private static final int MAX_LISTED_BYTES = 256 << 10;
@@ -28,7 +29,10 @@ final class FieldCollector {
     private final long maxValueHashes;
     private final ValueHashFile file;
 
-    /** Recent values, and for each the number of its field, its stripe and its type. */
+    /**
+     * A small cache of recently added values. Each has a tag made of the number of its field, its
+     * stripe and its type.
+     */
     private final long[] recentValues = new long[1 << RECENT_BITS];
 
     private final long[] recentTags = new long[1 << RECENT_BITS];
@@ -48,7 +52,7 @@ final class FieldCollector {
     private double min;
     private double max;
 
-    /** The needles of a field. */
+    /** The value hashes of one field, as sorted runs in the temporary file. */
     record Hashed(String name, List<ValueHashFile.Run> runs, boolean hasText, boolean hasFloats) {
         int count() {
             return runs.stream().mapToInt(ValueHashFile.Run::valueHashes).sum();
@@ -56,7 +60,8 @@ final class FieldCollector {
     }
 
     /**
-     * Sorts at most {@code maxValueHashes} at a time in the list, which is empty between fields.
+     * Creates a collector that sorts at most {@code maxValueHashes} at a time in the given list.
+     * The list is empty between fields.
      */
     FieldCollector(ValueHashList valueHashes, long maxValueHashes, ValueHashFile file) {
         this.file = file;
@@ -64,7 +69,7 @@ final class FieldCollector {
         this.maxValueHashes = maxValueHashes;
     }
 
-    /** Begins a field, whose texts are ids into these strings. */
+    /** Begins a field, whose string values are ids in {@code newStrings}. */
     void begin(int newRowGroup, ByteStrings newStrings, OwnerStripes newStripes) {
         fieldNumber++;
         rowGroup = newRowGroup;
@@ -100,7 +105,10 @@ final class FieldCollector {
         }
     }
 
-    /** Takes only the bounds of some integers. */
+    /**
+     * Records only the least and the greatest of some integers; the field is then neither listed
+     * nor hashed.
+     */
     void addBounds(long[] numbers, int count) {
         isListed = false;
         isHashed = false;
@@ -109,7 +117,7 @@ final class FieldCollector {
         }
     }
 
-    /** Adds a scalar, as {@link ValueType} has it. */
+    /** Adds one string, number or boolean, encoded as {@link ValueType} describes. */
     void add(int owner, byte type, long value) {
         int stripe = stripes.stripeOf(owner);
         int slot = (int) ((value * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - RECENT_BITS));

@@ -29,14 +29,14 @@ final class FieldNames {
                             Intrinsic.INSTRUMENTATION_NAME, StringField.SCOPE_NAME,
                             Intrinsic.INSTRUMENTATION_VERSION, StringField.SCOPE_VERSION));
 
-    /** Listed as OTLP's numbers. */
+    /** The intrinsics whose values the summary lists as OTLP's numbers. */
     static final Map<Intrinsic, NumberField> CODES =
             new EnumMap<>(
                     Map.of(
                             Intrinsic.STATUS, NumberField.SPAN_STATUS,
                             Intrinsic.KIND, NumberField.SPAN_KIND));
 
-    /** Only their bounds are kept. */
+    /** The durations, of which the summary keeps only the least and the greatest value. */
     static final Map<Intrinsic, NumberField> DURATIONS =
             new EnumMap<>(
                     Map.of(
@@ -44,14 +44,14 @@ final class FieldNames {
                             Intrinsic.TRACE_DURATION, NumberField.TRACE_DURATION));
 
     /**
-     * A field without values. It marks row groups without sampling thresholds, so older files mark
-     * none.
+     * A field without values that marks the row groups in which no span has a sampling threshold.
+     * Older files lack the mark, so none of their row groups is excluded wrongly.
      */
     static final String UNSAMPLED = "unsampled";
 
     private FieldNames() {}
 
-    /** What the names of a scope's attributes begin with. */
+    /** The prefix of the names of a scope's attributes, such as {@code span.} with its dot. */
     static String prefix(AttributeScope scope) {
         return scope.name().toLowerCase(Locale.ROOT) + '.';
     }
@@ -60,7 +60,10 @@ final class FieldNames {
         return DURATIONS.keySet().stream().map(Intrinsic::text).anyMatch(name::equals);
     }
 
-    /** The names under which a field's values are; none if summaries do not have the field. */
+    /**
+     * The names under which a summary has the values of a field; two for an unscoped attribute, and
+     * none if summaries do not have the field.
+     */
     static List<String> of(Field field) {
         return switch (field) {
             case Attribute attribute ->

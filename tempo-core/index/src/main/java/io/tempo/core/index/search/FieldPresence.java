@@ -7,13 +7,15 @@ import java.io.IOException;
 import java.util.BitSet;
 
 /**
- * What a file knows of a field, as sets of row groups. The others are subsets of the first.
+ * What an index file knows of one field, as sets of row groups. All other sets are subsets of
+ * {@code present}.
  *
- * @param present have the field
- * @param unlisted the summary does not list their values
- * @param unhashed the needles do not have their values
- * @param text have strings in it
- * @param encoded have maps, bytes or mixed arrays in it, which only regular expressions match
+ * @param present the row groups that have the field
+ * @param unlisted the row groups whose values of the field the summary does not list
+ * @param unhashed the row groups whose values of the field are not in the value index
+ * @param text the row groups in which the field has strings
+ * @param encoded the row groups in which the field has maps, bytes or mixed arrays, which only
+ *     regular expressions match
  */
 record FieldPresence(
         BitSet present, BitSet unlisted, BitSet unhashed, BitSet text, BitSet encoded) {
@@ -21,7 +23,9 @@ record FieldPresence(
         this(new BitSet(), new BitSet(), new BitSet(), new BitSet(), new BitSet());
     }
 
-    /** Adds those of another file, whose row groups begin at a number. */
+    /**
+     * Adds the sets of another file, whose row groups are numbered from {@code firstRowGroup} here.
+     */
     void addAll(FieldPresence other, int firstRowGroup) {
         RowGroups.addAll(present, other.present, firstRowGroup);
         RowGroups.addAll(unlisted, other.unlisted, firstRowGroup);
@@ -30,7 +34,9 @@ record FieldPresence(
         RowGroups.addAll(encoded, other.encoded, firstRowGroup);
     }
 
-    /** With the name of the field, and its entry in a map. */
+    /**
+     * The estimated heap bytes of one instance, including the field's name and its entry in a map.
+     */
     static long memoryBytes(String name, int rowGroups) {
         return 448 + 2L * name.length() + 5L * rowGroups / Byte.SIZE;
     }

@@ -29,12 +29,15 @@ final class FieldValues {
     private final Map<Integer, Bounds> bounds = new TreeMap<>();
     private long valueBytes;
 
-    /** Not to be changed. */
+    /** Each listed value with the row groups that have it. Callers must not change the map. */
     Map<Scalar, BitSet> values() {
         return values;
     }
 
-    /** By row group; none where its values are listed, or it has no numbers. Not to be changed. */
+    /**
+     * The bounds by row group. A row group has none if its values are listed, or if it has no
+     * numbers. Callers must not change the map.
+     */
     Map<Integer, Bounds> bounds() {
         return bounds;
     }
@@ -53,7 +56,10 @@ final class FieldValues {
         bounds.merge(rowGroup, more, Bounds::with);
     }
 
-    /** Adds those of another file, whose row groups begin at a number. */
+    /**
+     * Adds the values and bounds of another file, whose row groups are numbered from {@code
+     * firstRowGroup} here.
+     */
     void addAll(FieldValues other, int firstRowGroup) {
         other.values.forEach(
                 (value, rowGroups) ->
@@ -74,7 +80,7 @@ final class FieldValues {
         valueBytes = 0;
     }
 
-    /** What the values take in a page before compression, about. */
+    /** The approximate bytes of the values in a page, before compression. */
     long valueBytes() {
         return valueBytes;
     }
@@ -86,7 +92,8 @@ final class FieldValues {
     }
 
     void write(PageOutput out) {
-        // Sorted values, apart from their row groups, compress best.
+        // The values compress best if they are sorted and stored apart from their sets of row
+        // groups.
         Map<Scalar, BitSet> sorted = new TreeMap<>(values);
         out.writeVarint(sorted.size());
         sorted.keySet().forEach(value -> value.write(out));

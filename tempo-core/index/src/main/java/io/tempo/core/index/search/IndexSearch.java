@@ -14,16 +14,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The questions that queries ask of an index file. Sets of row groups have the file's numbers;
- * arguments are not changed. Methods throw {@link IOException} if a page cannot be read.
- * Thread-safe.
+ * Asks an index file which row groups can match a query, and which tag names and values they have.
+ * Row groups are numbered as in the file, and sets that are passed in are not changed. Methods
+ * throw {@link IOException} if a page cannot be read. Thread-safe.
  */
 public final class IndexSearch {
     private final IndexFile file;
 
     /** What has to lie in the window of a query. */
     public enum Overlap {
-        /** Some part of a trace, as in searches. */
+        /** Any moment between the start and the end of a trace, as in searches. */
         TRACES,
         /** The start of a span, as in metrics queries. */
         SPAN_STARTS
@@ -31,7 +31,7 @@ public final class IndexSearch {
 
     /** A window in unix nanoseconds, both ends included. Two zeros are no window. */
     public record Window(long startNanos, long endNanos, Overlap overlap) {
-        /** Any time. */
+        /** The window that excludes nothing. */
         public static final Window NONE = new Window(0, 0, Overlap.TRACES);
 
         private boolean excludesNothing() {
@@ -55,8 +55,8 @@ public final class IndexSearch {
     }
 
     /**
-     * The stripes where a condition may hold, by row group, of those {@linkplain #matching
-     * matching} ones that have stripes.
+     * For each of the {@linkplain #matching matching} row groups that is divided into stripes, the
+     * range of stripes in which a condition may hold.
      */
     public Map<Integer, Stripes> stripes(BitSet matching, Condition condition) throws IOException {
         ConditionMatcher matcher = new ConditionMatcher(file);
@@ -75,7 +75,10 @@ public final class IndexSearch {
         return found;
     }
 
-    /** No data of a row group that is in a window lies after this time; -1 if it has none there. */
+    /**
+     * A time, in unix nanoseconds, after which a row group has no data within a window; -1 if it
+     * has no data in the window at all.
+     */
     public long endNanos(int rowGroup, Window window) throws IOException {
         if (window.excludesNothing()) {
             return Long.MAX_VALUE;
@@ -85,7 +88,10 @@ public final class IndexSearch {
         return ranges.lastEndWithin(window.startNanos, window.endNanos);
     }
 
-    /** The given row groups whose tags are all in a window, and all in the summary. */
+    /**
+     * The given row groups whose tags the summary can report for a window: all their traces overlap
+     * the window, and the summary has exactly their tags.
+     */
     public BitSet withTagsWithin(BitSet among, Window window) throws IOException {
         List<RowGroupTimes> times = TimesPart.of(file);
         BitSet kept = RowGroups.both(among, Summary.of(file).coverage().tags());
@@ -99,7 +105,7 @@ public final class IndexSearch {
      * Adds the names of the tags of some row groups.
      *
      * @param rowGroups from {@link #withTagsWithin}
-     * @return those that need no scan any more
+     * @return the row groups that no longer need a scan
      */
     public BitSet collect(BitSet rowGroups, TagNames names) throws IOException {
         Map<String, Summary.Field> fields = Summary.of(file).fields();
@@ -176,7 +182,10 @@ public final class IndexSearch {
         return kept;
     }
 
-    /** The fields of a summary that have the values of a tag. Of intrinsics only texts have any. */
+    /**
+     * The names of the summary's fields that hold the values of a tag. Of the intrinsics, only
+     * those with text values have such a field.
+     */
     private static List<String> names(Summary summary, Field tag) {
         if (tag instanceof IntrinsicField field
                 && !FieldNames.TEXTS.containsKey(field.intrinsic())) {

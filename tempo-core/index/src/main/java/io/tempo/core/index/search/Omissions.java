@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What an index file leaves out, so that queries scan for it. */
+/**
+ * Reports the fields whose values an index file leaves out, so that queries have to scan for them.
+ */
 public final class Omissions {
 
     private Omissions() {}
@@ -39,7 +41,10 @@ public final class Omissions {
         return omitted;
     }
 
-    /** Durations never have needles, and are no omission. */
+    /**
+     * The row groups in which a field's values are neither listed nor in the value index. Durations
+     * are never in the value index, so they do not count as omitted.
+     */
     private static BitSet rowGroups(Summary summary, String name) {
         Summary.Field field = summary.fields().get(name);
         return field == null

@@ -7,8 +7,8 @@ import io.tempo.core.traceql.Intrinsic;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Tells the {@link Stripes stripe} of the traces, spans, resources, scopes, events or links of a
- * row group. It is fastest for ascending owners. Not thread-safe.
+ * Tells in which {@link Stripes stripe} of a row group an <em>owner</em> lies: a trace, span,
+ * resource, scope, event or link. Look-ups are fastest if the owners ascend. Not thread-safe.
  */
 final class OwnerStripes {
     /** The first owner of each stripe, and a last number that no owner reaches. */
@@ -20,12 +20,14 @@ final class OwnerStripes {
         this.firstOwners = firstOwners;
     }
 
-    /** For a row group that is not divided. */
+    /** The instance for a row group that is not divided into stripes. */
     static OwnerStripes none() {
         return new OwnerStripes(new int[0]);
     }
 
-    /** For the attributes of a scope, in a table all of whose traces have spans. */
+    /**
+     * The stripes of the owners of a scope's attributes. Every trace of the table must have spans.
+     */
     static OwnerStripes of(TraceTable table, AttributeScope scope) {
         int[] firstSpan = table.traceSpanStart();
         IntUnaryOperator ownerOfSpan =
@@ -39,7 +41,9 @@ final class OwnerStripes {
         return of(table, row -> ownerOfSpan.applyAsInt(firstSpan[row]));
     }
 
-    /** Likewise for the intrinsics of a level. */
+    /**
+     * The stripes of the owners of a level's intrinsics. Every trace of the table must have spans.
+     */
     static OwnerStripes of(TraceTable table, Intrinsic.Level level) {
         return switch (level) {
             case TRACE -> of(table, IntUnaryOperator.identity());
@@ -60,7 +64,10 @@ final class OwnerStripes {
         return new OwnerStripes(first);
     }
 
-    /** The stripe of an owner as a needle has it: from 1, or {@link ValueIndex#ANY_STRIPE}. */
+    /**
+     * The stripe of an owner as a value hash stores it: counted from 1, or {@link
+     * ValueIndex#ANY_STRIPE}.
+     */
     int stripeOf(int owner) {
         if (firstOwners.length == 0) {
             return ValueIndex.ANY_STRIPE;

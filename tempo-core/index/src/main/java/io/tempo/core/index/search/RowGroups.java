@@ -2,7 +2,7 @@ package io.tempo.core.index.search;
 
 import java.util.BitSet;
 
-/** Operations on sets of row groups. Those with a result do not change their operands. */
+/** Operations on sets of row groups. Methods that return a set do not change their arguments. */
 final class RowGroups {
     private RowGroups() {}
 

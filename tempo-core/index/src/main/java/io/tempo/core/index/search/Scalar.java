@@ -32,7 +32,7 @@ record Scalar(byte type, long bits, ByteString text) implements Comparable<Scala
         return type == ValueType.INT ? (double) bits : Double.longBitsToDouble(bits);
     }
 
-    /** Bytes in a page, about. */
+    /** The approximate bytes of this value in a page. */
     int encodedBytes() {
         return 2 + (type == ValueType.STRING ? text.size() : Long.BYTES);
     }

@@ -1,12 +1,12 @@
 package io.tempo.core.index.search;
 
 /**
- * Neighbouring stripes of a row group. The rows of a large row group are divided into {@link
- * #COUNT} equal stripes, and a needle names the one that has its value, so that a search reads only
- * the pages of these rows.
+ * A range of neighbouring stripes of a row group. The rows of a large row group are divided into
+ * {@link #COUNT} equal stripes. A value hash names the stripe that has its value, so that a search
+ * reads only the pages of these rows.
  *
- * @param from the first, counted from 0
- * @param to the one after the last
+ * @param from the first stripe, counted from 0
+ * @param to the stripe after the last
  */
 public record Stripes(int from, int to) {
     public static final int COUNT = 15;
@@ -21,17 +21,20 @@ public record Stripes(int from, int to) {
         }
     }
 
-    /** Whether their pages take less time to read than whole columns. */
+    /**
+     * Whether these stripes are so few that reading their pages takes less time than reading whole
+     * columns.
+     */
     public boolean areFew() {
         return to - from <= COUNT / 3;
     }
 
-    /** The first row of these stripes in a row group of so many rows. */
+    /** The first row of these stripes in a row group with {@code rows} rows. */
     public int fromRow(int rows) {
         return firstRow(from, rows);
     }
 
-    /** The row after their last. */
+    /** The row after the last of these stripes in a row group with {@code rows} rows. */
     public int toRow(int rows) {
         return firstRow(to, rows);
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 /**
  * The directory of a file's summary: its fields, and the pages that have their values. Immutable.
  *
- * @param valueHashes how many needles the file has
+ * @param valueHashes the number of entries in the file's value index
  * @param fields by {@linkplain FieldNames name}
  */
 record Summary(Coverage coverage, long valueHashes, Map<String, Field> fields, long memoryBytes)
@@ -20,10 +20,13 @@ record Summary(Coverage coverage, long valueHashes, Map<String, Field> fields, l
     static final String PART = "summary.1";
     static final String VALUES_PART = "values.1";
 
-    /** A field, and the page of {@link #VALUES_PART} that has its {@link FieldValues}. */
+    /**
+     * One field of the summary, with the number of the page of {@link #VALUES_PART} that has its
+     * {@link FieldValues}.
+     */
     record Field(FieldPresence presence, int page) {}
 
-    /** A page of {@link #VALUES_PART}, by the names of its fields. */
+    /** A decoded page of {@link #VALUES_PART}: the values of some fields, by the fields' names. */
     record ValuesPage(Map<String, FieldValues> fields, long memoryBytes) implements Weighed {
         static ValuesPage decode(ByteBuffer page, int rowGroups) throws IOException {
             PageInput in = new PageInput(page);

@@ -13,13 +13,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The summary of a block or a day in the making. When it exceeds its limits, the fields with the
- * largest values stop listing them. With too many fields it has none at all. Not thread-safe.
+ * Builds the summary of a block's index or of a day file. When the summary exceeds its limits, the
+ * fields whose values take the most bytes no longer list them. If there are too many fields, the
+ * summary lists no fields at all. Not thread-safe.
  */
 final class SummaryBuilder {
     private static final int MAX_FIELDS = 5000;
 
-    /** Values of one field in a file, and their bytes: they are read and cached together. */
+    /**
+     * The most values that a file lists for one field, and their most bytes. A field's values are
+     * read and cached together.
+     */
     private static final int MAX_FIELD_VALUES = 10_000;
 
     private static final int MAX_FIELD_BYTES = 1 << 20;
@@ -44,9 +48,9 @@ final class SummaryBuilder {
     }
 
     /**
-     * An empty summary.
+     * Creates an empty summary.
      *
-     * @param maxValueBytes of all listed values before compression
+     * @param maxValueBytes the most bytes of all listed values, before compression
      */
     SummaryBuilder(int rowGroups, long maxValueBytes, long maxMemoryBytes) {
         this.rowGroups = rowGroups;
@@ -54,12 +58,12 @@ final class SummaryBuilder {
         this.maxMemoryBytes = maxMemoryBytes;
     }
 
-    /** For the caller to fill in. */
+    /** The coverage that will be written with the summary. The caller fills it in. */
     Coverage coverage() {
         return coverage;
     }
 
-    /** Whether fields are still wanted. */
+    /** Whether {@link #add} still has an effect; false once there were too many fields. */
     boolean takesFields() {
         return !hasTooManyFields;
     }
@@ -85,7 +89,7 @@ final class SummaryBuilder {
             dropValues(field);
         }
         if (!isWithin(maxValueBytes, maxMemoryBytes)) {
-            // Some room to spare, so that the fields are not sorted again for the next one.
+            // Drop a little more than needed, so that the next field does not cause another sort.
             dropLargestValues(maxValueBytes * 7 / 8, maxMemoryBytes * 7 / 8);
         }
         if (fields.size() > MAX_FIELDS || !isWithin(maxValueBytes, maxMemoryBytes)) {
@@ -98,7 +102,7 @@ final class SummaryBuilder {
         fields.clear();
     }
 
-    /** Notes that the needles lack the values that a field has in a row group. */
+    /** Notes that the value index lacks the values that a field has in a row group. */
     void markUnhashed(String name, int rowGroup) {
         Field field = fields.get(name);
         if (field != null) {
@@ -134,7 +138,10 @@ final class SummaryBuilder {
         valueMemoryBytes += sign * field.values.memoryBytes(rowGroups);
     }
 
-    /** Writes as much as the file has room for. */
+    /**
+     * Writes the summary. If the file lacks room, lists of values are dropped first, and then all
+     * fields.
+     */
     void write(IndexWriter out, long valueHashes) throws IOException {
         List<byte[]> pages = encode(valueHashes);
         while (!fields.isEmpty() && !fit(pages, out.spareBytes())) {
@@ -157,7 +164,10 @@ final class SummaryBuilder {
                 || pages.stream().mapToLong(page -> StoredPage.of(page).length()).sum() <= maxBytes;
     }
 
-    /** The pages of values, the smallest fields last; then the directory. */
+    /**
+     * Encodes the pages of values, with the smallest fields last, and then the directory as the
+     * last page.
+     */
     private List<byte[]> encode(long valueHashes) {
         if (hasTooManyFields) {
             coverage.fields().clear();

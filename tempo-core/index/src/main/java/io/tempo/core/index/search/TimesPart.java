@@ -14,7 +14,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The part with the {@link RowGroupTimes} of each row group: one page, next to the head. */
+/**
+ * The part of an index with the {@link RowGroupTimes} of each row group. It has one page, which
+ * lies next to the head.
+ */
 public final class TimesPart implements IndexPart {
     private static final String NAME = "times.1";
 

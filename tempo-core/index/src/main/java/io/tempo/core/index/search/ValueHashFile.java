@@ -14,16 +14,22 @@ import java.nio.file.Files;
 import java.util.List;
 
 /**
- * Sorted runs of needles in a temporary file, about two bytes a needle, so that an index takes the
- * same heap whatever the size of its block. The file goes when it is closed or the process ends.
- * Not thread-safe.
+ * Keeps sorted runs of value hashes in a temporary file, at about two bytes each, so that building
+ * an index takes the same heap whatever the size of its block. The file is deleted when it is
+ * closed or the process ends. Not thread-safe.
  */
 final class ValueHashFile implements Closeable {
 
-    /** A merge holds one page of each run. */
+    /**
+     * The value hashes in one page. Pages are small because a merge holds one page of each run in
+     * memory.
+     */
     private static final int PAGE_VALUE_HASHES = 2048;
 
-    /** Small blocks stay below this, and need no file. */
+    /**
+     * The size of the write buffer. The value hashes of a small block fit into it, and need no
+     * file.
+     */
     private static final int BUFFER_BYTES = 1 << 18;
 
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
@@ -33,10 +39,10 @@ final class ValueHashFile implements Closeable {
 
     private long fileBytes;
 
-    /** Where the pages of a run are; each follows its length. */
+    /** The range of bytes with the pages of one sorted run. Each page is preceded by its length. */
     record Run(long from, long to, int valueHashes) {}
 
-    /** Adds the needles of a sorted list, and empties it. */
+    /** Writes the value hashes of a sorted list as a new run, and empties the list. */
     Run append(ValueHashList valueHashes) {
         long from = size();
         int count = valueHashes.size();

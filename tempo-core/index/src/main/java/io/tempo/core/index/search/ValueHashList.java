@@ -2,9 +2,12 @@ package io.tempo.core.index.search;
 
 import java.util.Arrays;
 
-/** A growing list of needles. Not thread-safe. */
+/**
+ * A growing list of value hashes, as {@link ValueIndex} encodes them, that can be sorted. Not
+ * thread-safe.
+ */
 final class ValueHashList {
-    /** Shorter ranges are sorted directly. */
+    /** Ranges with fewer entries are sorted directly, without {@link #scatterAndSort}. */
     private static final int MIN_SCATTERED = 256;
 
     private long[] valueHashes = new long[1024];
@@ -29,7 +32,7 @@ final class ValueHashList {
         size = newSize;
     }
 
-    /** Sorts the needles from a position on, and removes duplicates among them. */
+    /** Sorts the value hashes from a position on, and removes duplicates among them. */
     void sortDistinct(int from) {
         if (size - from < MIN_SCATTERED) {
             Arrays.sort(valueHashes, from, size);
@@ -45,7 +48,10 @@ final class ValueHashList {
         size = kept;
     }
 
-    /** Of sorted needles from a position on, joins those that differ only in their stripe. */
+    /**
+     * Replaces the value hashes that differ only in their stripe by one with {@link
+     * ValueIndex#ANY_STRIPE}. Works on the entries from a position on, which must be sorted.
+     */
     void joinStripes(int from) {
         int kept = from;
         for (int i = from; i < size; i++) {
@@ -59,7 +65,10 @@ final class ValueHashList {
         size = kept;
     }
 
-    /** Hashes are uniform, so one pass by their upper bits leaves buckets of a few. */
+    /**
+     * Sorts with a bucket sort. Hashes are uniform, so one pass by their upper bits leaves only a
+     * few entries in each bucket.
+     */
     private void scatterAndSort(int from) {
         long[] unsorted = Arrays.copyOfRange(valueHashes, from, size);
         long min = Long.MAX_VALUE;

@@ -11,15 +11,15 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Sorted needles as a Golomb-coded set (Putze, Sanders and Singler, 2007): the gaps between hashes
- * in Rice code, each followed by its row group and its stripe. An instance reads one page from its
- * beginning, and is not thread-safe.
+ * Encodes and reads a page of sorted value hashes. The page is a Golomb-coded set (Putze, Sanders
+ * and Singler, 2007): it has the gaps between the hashes in Rice code, each followed by its row
+ * group and its stripe. An instance reads one page from its beginning, and is not thread-safe.
  */
 final class ValueHashPage {
     /** Zeros at the end of a page, so that eight bytes can be read at any bit. */
     private static final int PADDING = Long.BYTES;
 
-    /** The bits that a read of eight bytes gives at least. */
+    /** A read of eight bytes gives at least this many valid bits, wherever in a byte it begins. */
     private static final int WINDOW_BITS = 56;
 
     private final ByteBuffer bits;
@@ -54,7 +54,7 @@ final class ValueHashPage {
         endBit = (long) Byte.SIZE * (bits.limit() - PADDING);
     }
 
-    /** The next needle; {@link ValueIndex#END} after the last. */
+    /** The next value hash; {@link ValueIndex#END} after the last. */
     long next() throws IOException {
         if (left == 0) {
             return ValueIndex.END;

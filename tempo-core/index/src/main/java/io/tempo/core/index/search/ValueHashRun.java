@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Queue;
 import java.util.function.Function;
 
-/** Sorted needles in consecutive pages, read once while they are merged. Not thread-safe. */
+/**
+ * A reader of sorted value hashes in consecutive pages, which a merge reads once from beginning to
+ * end. Not thread-safe.
+ */
 final class ValueHashRun {
     /** Gives the next pages; none at the end. */
     @FunctionalInterface
@@ -24,7 +27,7 @@ final class ValueHashRun {
     private final Queue<ByteBuffer> unread = new ArrayDeque<>();
     private ValueHashPage page;
 
-    /** The least needle that was not taken yet; -1 before the first is read. */
+    /** The least value hash that was not taken yet; -1 before the first is read. */
     private long head = -1;
 
     private ValueHashRun(
@@ -34,16 +37,16 @@ final class ValueHashRun {
         this.damaged = damaged;
     }
 
-    /** Pages that this process has just written. */
+    /** A run over pages that this process has just written. */
     static ValueHashRun of(Pages pages) {
         return new ValueHashRun(pages, 0, Function.identity());
     }
 
     /**
-     * The needles of a file.
+     * A run over the value index of a file.
      *
-     * @param firstRowGroup added to their row groups
-     * @param readBytes how much is read at a time; at least a page is
+     * @param firstRowGroup is added to the row group of each value hash
+     * @param readBytes about how many bytes are read at a time; at least one page is read
      */
     static ValueHashRun of(IndexFile file, int firstRowGroup, long readBytes) {
         int count = file.pageCount(ValueHashSet.PART);
@@ -64,7 +67,7 @@ final class ValueHashRun {
                 pages, firstRowGroup, e -> new DamagedIndexException(file.key(), e.getMessage()));
     }
 
-    /** Moves the needles that are less than a bound to a list. */
+    /** Moves the value hashes that are less than a bound to a list. */
     void takeBelow(long bound, ValueHashList list) throws IOException {
         if (head < 0) {
             head = next();

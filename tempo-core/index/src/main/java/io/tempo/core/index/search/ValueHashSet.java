@@ -8,23 +8,26 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The needles of a file. They are divided into a power of two of pages by the upper bits of their
- * hashes, so a look-up reads one page and needs no directory.
+ * Writes and searches the value index of a file. The upper n bits of a hash select one of 2^n
+ * pages, so a look-up reads one page and needs no directory.
  */
 final class ValueHashSet {
     static final String PART = "needles.1";
 
     private static final int PAGE_VALUE_HASHES = 8192;
 
-    /** Beyond this the pages grow, so that the head stays small. */
+    /**
+     * A file has at most 2 to this power of pages. Beyond that the pages grow, so that the file's
+     * head stays small.
+     */
     private static final int MAX_PAGE_BITS = 14;
 
     private ValueHashSet() {}
 
     /**
-     * Merges runs into pages.
+     * Merges sorted runs into the pages of the value index.
      *
-     * @param count how many needles they have together
+     * @param count how many value hashes the runs have together
      */
     static void write(List<ValueHashRun> runs, long count, IndexWriter out) throws IOException {
         int pageBits = Math.min(MAX_PAGE_BITS, ValueHashList.bitLength(count / PAGE_VALUE_HASHES));
@@ -42,7 +45,7 @@ final class ValueHashSet {
         }
     }
 
-    /** The needles with a hash. */
+    /** All entries of a file's value index that have this hash. */
     static List<Long> find(IndexFile file, long hash) throws IOException {
         int number = (int) ((hash * file.pageCount(PART)) >>> ValueIndex.HASH_BITS);
         ValueHashPage page =

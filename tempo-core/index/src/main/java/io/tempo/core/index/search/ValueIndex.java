@@ -4,8 +4,9 @@ import io.airlift.compress.v3.xxhash.XxHash64JavaHasher;
 import io.tempo.core.model.TraceId;
 
 /**
- * How values become needles. A needle is a {@code long}: the hash of a value, then 16 bits for the
- * row group that has it and 4 for the {@link Stripes stripe}. The key of the value is not hashed,
+ * Defines the entries of the value index, which tells in which row groups a value occurs. An entry,
+ * called a <em>value hash</em>, is a {@code long}: the hash of a value, then 16 bits for the row
+ * group that has the value and 4 for the {@link Stripes stripe}. The attribute's key is not hashed,
  * so that one look-up serves all scopes.
  *
  * <p>A look-up of an absent value finds a row group of a million values by mistake once in 2,000
@@ -17,11 +18,12 @@ final class ValueIndex {
     static final int STRIPE_BITS = 4;
 
     /**
-     * In place of a stripe, which is counted from 1: the value is in several, or there are none.
+     * The stripe of a value that is in several stripes, or whose row group has no stripes. Real
+     * stripes are counted from 1.
      */
     static final int ANY_STRIPE = 0;
 
-    /** Greater than any needle. */
+    /** Marks the end of a run; it is greater than any value hash. */
     static final long END = Long.MAX_VALUE;
 
     private static final long TEXT_SEED = 0;

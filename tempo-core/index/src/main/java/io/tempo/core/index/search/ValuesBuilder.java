@@ -23,25 +23,34 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Makes the summary and the needles of a block in one pass over its columns. It reads them through
- * {@link TraceTable}, as queries do, so it sees exactly the values that they compare. The needles
- * wait in temporary files. Not thread-safe.
+ * Makes the summary and the value index of a block in one pass over its columns. It reads the
+ * columns through {@link TraceTable}, as queries do, so it sees exactly the values that queries
+ * compare. The value hashes wait in temporary files. Not thread-safe.
  */
 final class ValuesBuilder implements IndexPart.Builder {
-    /** A needle is allowed for so many bytes of data, which keeps them at about 5% of a block. */
+    /**
+     * One value hash is allowed for this many bytes of a block, which keeps the value index at
+     * about 5% of the block.
+     */
     private static final int DATA_BYTES_PER_VALUE_HASH = 40;
 
-    /** What a needle takes together with its copy in a day file. */
+    /** The least bytes that a value hash takes in the block's index and in a day file together. */
     private static final int LEAST_VALUE_HASH_BYTES = 3;
 
     private static final int MIN_VALUE_HASHES = 8192;
 
-    /** Likewise a byte of listed values, which compress to about a third. */
+    /**
+     * One byte of listed values is allowed for this many bytes of a block. The values compress to
+     * about a third.
+     */
     private static final int DATA_BYTES_PER_VALUE_BYTE = 32;
 
     private static final int MIN_VALUE_BYTES = 32 << 10;
 
-    /** Heap for a needle that is being sorted: the list grows, and is copied for sorting. */
+    /**
+     * The heap bytes for each value hash that is being sorted: the list grows, and is copied for
+     * sorting.
+     */
     private static final int SORTING_BYTES = 20;
 
     private final BlockReader block;
@@ -51,14 +60,17 @@ final class ValuesBuilder implements IndexPart.Builder {
     private final ValueHashList valueHashes = new ValueHashList();
     private final FieldCollector collector;
 
-    /** The needles of each field of the current row group, until it is known which are kept. */
+    /**
+     * The value hashes of each field of the current row group, until it is known which fields are
+     * kept.
+     */
     private final ValueHashFile ofFields = new ValueHashFile();
 
     private final ValueHashFile kept = new ValueHashFile();
     private final List<ValueHashRun> runs = new ArrayList<>();
     private long valueHashCount;
 
-    // Of the current row group.
+    // The hashed fields of the current row group.
     private final List<Hashed> fields = new ArrayList<>();
     private final Map<AttributeScope, OwnerStripes> ownerStripes =
             new EnumMap<>(AttributeScope.class);
@@ -178,7 +190,10 @@ final class ValuesBuilder implements IndexPart.Builder {
         };
     }
 
-    /** Blocks of other writers may have traces, resources or scopes without spans. */
+    /**
+     * Whether every trace, resource and scope of a table has spans. In blocks of other writers some
+     * may have none.
+     */
     private static boolean hasSpansEverywhere(TraceTable table) {
         int[] start = table.traceSpanStart();
         for (int trace = 0; trace < table.traceCount(); trace++) {
@@ -199,10 +214,11 @@ final class ValuesBuilder implements IndexPart.Builder {
     }
 
     /**
-     * Keeps the needles of whole fields, up to a number. Fields with few values stay first, then
-     * texts, integers and floats: ids are seldom numbers, and never floats.
+     * Keeps the value hashes of whole fields, at most {@code allowed} in all. Fields with few
+     * values are preferred, then those with texts, integers and floats in this order, because ids
+     * are seldom numbers and never floats.
      *
-     * @return whether all stayed
+     * @return whether all fields were kept
      */
     private boolean keepWithin(long allowed) throws IOException {
         long few = allowed / 20;

@@ -10,11 +10,17 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The summary and the needles. They are made together, since both come from the same columns. */
+/**
+ * The part of an index with the summary and the value index. They are made together, since both
+ * come from the same columns.
+ */
 public final class ValuesPart implements IndexPart {
     private static final long MAX_READ_BYTES = 4 << 20;
 
-    /** A smaller row group is read whole as quickly as a stripe, which takes one more round. */
+    /**
+     * A row group with fewer spans has no stripes. Reading it whole is as quick as reading a
+     * stripe, which takes one more round of requests.
+     */
     private static final int MIN_STRIPED_SPANS = 200_000;
 
     @Override
@@ -26,7 +32,8 @@ public final class ValuesPart implements IndexPart {
     public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
             throws IOException {
         int rowGroups = blocks.stream().mapToInt(IndexFile::rowGroups).sum();
-        // The values of each block are limited already.
+        // A day file needs no limit on the bytes of values, since those of each block are limited
+        // already.
         SummaryBuilder day = new SummaryBuilder(rowGroups, Long.MAX_VALUE / 8, memoryBytes / 2);
         long readBytes = Math.min(MAX_READ_BYTES, memoryBytes / 2 / Math.max(1, blocks.size()));
         List<ValueHashRun> runs = new ArrayList<>();

@@ -9,11 +9,15 @@ import java.util.BitSet;
 import java.util.stream.IntStream;
 
 /**
- * Finds the row groups that may have all words of {@code words("…")}. A word is a part of a text,
- * so needles do not help: only a row group whose texts are all listed can be excluded.
+ * Finds the row groups that may have all words of {@code words("…")}. A word may be any substring
+ * of a text, so the value index does not help: a row group can be excluded only if the summary
+ * lists all its texts.
  */
 final class WordMatcher {
-    /** More stored bytes of values are not read for this. */
+    /**
+     * If the pages of listed values have more stored bytes, they are not read, and no row group is
+     * excluded.
+     */
     private static final long MAX_BYTES = 1 << 20;
 
     private WordMatcher() {}
