@@ -160,7 +160,7 @@ public record Sources(
     /**
      * Where to look for traces that got spans lately.
      *
-     * @param places nothing but what has such spans; closed with these sources
+     * @param places only the sources that have such spans; closed with these sources
      * @param traces tells them, as far as it is known here
      */
     record Arrivals(Sources places, Predicate<TraceId> traces) {}

@@ -16,7 +16,7 @@ final class Ids {
     static final String MASK = "<id>";
 
     /**
-     * Lengths of a part in characters. From {@code SHORT} on, a part with letters may be an id.
+     * Lengths of a part in characters. Below {@code SHORT}, only its digits can make a part an id.
      * From {@code MEDIUM} and from {@code LONG} on, less evidence of randomness is needed.
      */
     private static final int SHORT = 6;
