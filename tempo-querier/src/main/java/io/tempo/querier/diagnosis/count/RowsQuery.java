@@ -35,9 +35,26 @@ public sealed interface RowsQuery
     /** Serializes this query, to send it to another process. */
     default byte[] toBytes() {
         PageOutput out = new PageOutput();
-        out.writeText(getClass().getSimpleName());
+        out.writeText(wireName());
         write(out);
         return out.toByteArray();
+    }
+
+    /** Returns the name by which other processes know this query. It must never change. */
+    private String wireName() {
+        return switch (this) {
+            case FindSpansWithoutRows _ -> "ListUnjudged";
+            case ListOrphans _ -> "ListOrphans";
+            case ReadFragments _ -> "ReadParts";
+            case SumStoredCounts _ -> "AddSums";
+            case CountRoutes _ -> "CountRoutes";
+            case ListSlowRequests _ -> "ListSlowRequests";
+            case CountTraces _ -> "CountTraces";
+            case CountSpans _ -> "CountSpans";
+            case SampleCallTrees _ -> "DrawTraces";
+            case ListMatchingTraces _ -> "PickTraces";
+            case FindSpanIds _ -> "FindSpanIds";
+        };
     }
 
     /**
