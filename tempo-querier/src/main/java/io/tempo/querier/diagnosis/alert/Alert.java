@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.alert;
 
 import io.tempo.core.model.TenantId;
+import io.tempo.querier.diagnosis.incident.IncidentKind;
 
 import java.time.Instant;
 
@@ -13,12 +14,12 @@ import java.time.Instant;
 record Alert(Labels labels, Poll.Observation latest, Instant startsAt, Instant endsAt) {
 
     /** The labels that identify an alert in Alertmanager, whichever process sends it. */
-    record Labels(TenantId tenant, String service, String kind, String cause) {
+    record Labels(TenantId tenant, String service, IncidentKind kind, String cause) {
 
         static Labels of(TenantId tenant, Poll.Observation incident) {
             // An incident of errors turns into "failing" as it ages. Use one label for both, so
             // that two senders agree.
-            String kind = incident.isFailing() ? "errors" : incident.kind();
+            IncidentKind kind = incident.isFailing() ? IncidentKind.ERRORS : incident.kind();
             return new Labels(tenant, incident.service(), kind, incident.cause());
         }
     }

@@ -105,7 +105,7 @@ final class Alertmanager implements AutoCloseable {
                 .put("alertname", "TempoIncident")
                 .put("tenant", labels.tenant().value())
                 .put("service", labels.service())
-                .put("kind", labels.kind())
+                .put("kind", labels.kind().word())
                 .put("cause", labels.cause());
         ObjectNode annotations =
                 json.putObject("annotations")

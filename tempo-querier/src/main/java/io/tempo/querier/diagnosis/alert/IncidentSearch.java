@@ -78,10 +78,10 @@ final class IncidentSearch {
                 IncidentId.parse(incident.id()).orElseThrow().cause(),
                 incident.kind(),
                 incident.service(),
-                incident.title(),
-                incident.text(),
-                Instant.ofEpochMilli(incident.startUnixMs()),
-                Instant.ofEpochMilli(incident.endUnixMs()),
-                incident.ongoing());
+                incident.description().title(),
+                incident.description().text(),
+                Instant.ofEpochMilli(incident.time().startUnixMs()),
+                Instant.ofEpochMilli(incident.time().endUnixMs()),
+                incident.time().ongoing());
     }
 }

@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.alert;
 
+import io.tempo.querier.diagnosis.incident.IncidentKind;
+
 import java.time.Instant;
 import java.util.List;
 
@@ -20,7 +22,7 @@ record Poll(Instant from, List<Observation> incidents, List<String> missing) {
     record Observation(
             String id,
             String cause,
-            String kind,
+            IncidentKind kind,
             String service,
             String title,
             String text,
@@ -33,11 +35,11 @@ record Poll(Instant from, List<Observation> incidents, List<String> missing) {
          * no baseline.
          */
         boolean isFailing() {
-            return kind.equals("failing");
+            return kind == IncidentKind.FAILING;
         }
 
         boolean isSilence() {
-            return kind.equals("fewer_calls");
+            return kind == IncidentKind.FEWER_CALLS;
         }
     }
 

@@ -53,7 +53,7 @@ final class IncidentDescriber {
     private Anomaly cause;
 
     private Anomaly measured;
-    private String kind;
+    private IncidentKind kind;
     private String title;
     private String operation = "";
     private String query;
@@ -124,18 +124,18 @@ final class IncidentDescriber {
                         kind,
                         wording.serviceOf(cause, fault.suspect(cause.kind())),
                         operation,
-                        title,
-                        harm,
-                        figure.text(),
-                        title + ": " + harm + "; " + figure.text(),
-                        start,
-                        Math.max(start, end),
-                        finding.isOngoing(),
-                        Figures.rounded(figure.before()),
-                        Figures.rounded(figure.inside()),
-                        Math.round(requests),
-                        isEstimate,
-                        routes.stream().limit(MAX_ROUTES).toList(),
+                        new IncidentReport.Description(
+                                title,
+                                harm,
+                                figure.text(),
+                                title + ": " + harm + "; " + figure.text()),
+                        new IncidentReport.Time(start, Math.max(start, end), finding.isOngoing()),
+                        new IncidentReport.Impact(
+                                Figures.rounded(figure.before()),
+                                Figures.rounded(figure.inside()),
+                                Math.round(requests),
+                                isEstimate,
+                                routes.stream().limit(MAX_ROUTES).toList()),
                         error,
                         shared,
                         finding.isSilence() ? null : release(),
@@ -156,7 +156,7 @@ final class IncidentDescriber {
     }
 
     private boolean describeSilence() {
-        kind = "fewer_calls";
+        kind = IncidentKind.FEWER_CALLS;
         // Ignore the first and the last step, which the silence covers only in part.
         boolean isTotal =
                 finding.series()
@@ -237,7 +237,7 @@ final class IncidentDescriber {
                         .findFirst()
                         .orElse(groups.getFirst());
         hasFailed = 2.0 * groups.stream().mapToLong(ErrorReport.Group::failed).sum() > requests;
-        kind = finding.isFailing() ? "failing" : "errors";
+        kind = finding.isFailing() ? IncidentKind.FAILING : IncidentKind.ERRORS;
         operation = first.operation();
         query = first.query();
         isEstimate = groups.stream().anyMatch(ErrorReport.Group::estimated);
@@ -296,7 +296,7 @@ final class IncidentDescriber {
             return false;
         }
         SlowRequests.Slowest span = slowest.get();
-        kind = IncidentText.hasMoreCalls(measured) ? "more_calls" : "slower";
+        kind = IncidentText.hasMoreCalls(measured) ? IncidentKind.MORE_CALLS : IncidentKind.SLOWER;
         CallGraph.Node suspect = fault.suspect(Anomaly.Kind.DELAY);
         long callers =
                 fault.anomalies().stream()
@@ -337,7 +337,7 @@ final class IncidentDescriber {
                 measured.inside().some().meanMillis() - measured.before().some().meanMillis();
         if (withAttributes
                 && example != null
-                && kind.equals("slower")
+                && kind == IncidentKind.SLOWER
                 && span.millis() > added / 2) {
             shared =
                     BadCalls.slowerThan(

@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
@@ -19,27 +21,12 @@ public record IncidentReport(
         List<Incident> incidents, long stepMs, ChangeReport changes, List<String> warnings) {
 
     /**
-     * One fault, and the harm that it did.
+     * One fault, and the harm that it did. In JSON, the fields of {@code description}, {@code time}
+     * and {@code impact} are those of the incident itself.
      *
      * @param id see {@link IncidentId}
-     * @param kind errors, slower, more_calls, fewer_calls or failing. "failing" means that most
-     *     requests have failed for as far back as was read, so that there is no baseline
      * @param service the service that is most likely at fault, or that calls the dependency at
      *     fault; "" if all services are silent
-     * @param title the cause in a few words
-     * @param harm the affected requests and their routes, in words
-     * @param figure {@code before} and {@code inside} in words
-     * @param text the title, the harm and the figure in one line
-     * @param startUnixMs may be before the queried time range
-     * @param endUnixMs may be after the queried time range; for an ongoing incident, the end of
-     *     that range
-     * @param before the key figure in the baseline. Depending on the kind, it is the share of
-     *     requests with the error, the time that a request spends in the slow place, the calls of a
-     *     request, or the requests a minute
-     * @param inside the key figure during the incident
-     * @param requests the requests that had the error or were slow; for a silence, the requests
-     *     that still arrived
-     * @param routes the root operations of these requests, the most frequent first
      * @param cause the error group behind the incident; null unless it is about errors
      * @param shared the attribute values that the failed or slow calls have in common
      * @param release the version of the affected spans, if that version was new; may be null
@@ -47,25 +34,16 @@ public record IncidentReport(
      * @param query TraceQL that finds the spans of the operation
      * @param example one of the affected spans; may be null
      * @param compared the time ranges to pass to {@code /api/changes} for details; null for the
-     *     kind "failing"
+     *     kind {@link IncidentKind#FAILING}
      */
     public record Incident(
             String id,
-            String kind,
+            IncidentKind kind,
             String service,
             String operation,
-            String title,
-            String harm,
-            String figure,
-            String text,
-            long startUnixMs,
-            long endUnixMs,
-            boolean ongoing,
-            double before,
-            double inside,
-            long requests,
-            boolean estimated,
-            List<ErrorReport.Root> routes,
+            @JsonUnwrapped Description description,
+            @JsonUnwrapped Time time,
+            @JsonUnwrapped Impact impact,
             Cause cause,
             List<ErrorImpact.Field> shared,
             Release release,
@@ -73,6 +51,44 @@ public record IncidentReport(
             String query,
             ChangeReport.Example example,
             Comparison compared) {}
+
+    /**
+     * An incident in words.
+     *
+     * @param title the cause in a few words
+     * @param harm the affected requests and their routes
+     * @param figure the key figure before and during the incident, such as "5 ms → 104 ms"
+     * @param text the title, the harm and the figure in one line
+     */
+    public record Description(String title, String harm, String figure, String text) {}
+
+    /**
+     * When an incident happened.
+     *
+     * @param startUnixMs may be before the queried time range
+     * @param endUnixMs may be after the queried time range; for an ongoing incident, the end of
+     *     that range
+     */
+    public record Time(long startUnixMs, long endUnixMs, boolean ongoing) {}
+
+    /**
+     * The harm of an incident in numbers.
+     *
+     * @param before the key figure in the baseline. Depending on the kind, it is the share of
+     *     requests with the error, the time that a request spends in the slow place, the calls of a
+     *     request, or the requests a minute
+     * @param inside the key figure during the incident
+     * @param requests the requests that had the error or were slow; for a silence, the requests
+     *     that still arrived
+     * @param estimated whether {@code requests} is an estimate
+     * @param routes the root operations of these requests, the most frequent first
+     */
+    public record Impact(
+            double before,
+            double inside,
+            long requests,
+            boolean estimated,
+            List<ErrorReport.Root> routes) {}
 
     /**
      * The error behind an incident.

@@ -47,15 +47,15 @@ class IncidentProperties {
 
     /** Each fault is in a service of its own. */
     enum Planted {
-        ERRORS("errors", "stock"),
-        SLOWER("slower", "cart"),
-        QUERIES("more_calls", "price"),
-        SILENCE("fewer_calls", "audit");
+        ERRORS(IncidentKind.ERRORS, "stock"),
+        SLOWER(IncidentKind.SLOWER, "cart"),
+        QUERIES(IncidentKind.MORE_CALLS, "price"),
+        SILENCE(IncidentKind.FEWER_CALLS, "audit");
 
-        final String kind;
+        final IncidentKind kind;
         final String service;
 
-        Planted(String kind, String service) {
+        Planted(IncidentKind kind, String service) {
             this.kind = kind;
             this.service = service;
         }
@@ -97,12 +97,12 @@ class IncidentProperties {
                                     incidents,
                                     found -> found.service().equals(fault.planted.service)));
             assertThat(one.kind()).isEqualTo(fault.planted.kind);
-            assertThat(one.startUnixMs() / 1000).isCloseTo(fault.from, within(NEAR));
-            assertThat(one.endUnixMs() / 1000).isCloseTo(fault.to, within(NEAR));
-            assertThat(one.ongoing()).isFalse();
+            assertThat(one.time().startUnixMs() / 1000).isCloseTo(fault.from, within(NEAR));
+            assertThat(one.time().endUnixMs() / 1000).isCloseTo(fault.to, within(NEAR));
+            assertThat(one.time().ongoing()).isFalse();
             if (fault.planted == Planted.ERRORS) {
                 assertThat(one.cause().message()).isEqualTo("sold out");
-                assertThat(one.inside()).isCloseTo(0.6, within(0.2));
+                assertThat(one.impact().inside()).isCloseTo(0.6, within(0.2));
                 assertThat(one.release())
                         .extracting(
                                 IncidentReport.Release::version, IncidentReport.Release::previous)
@@ -156,12 +156,12 @@ class IncidentProperties {
                 .singleElement()
                 .satisfies(
                         one -> {
-                            assertThat(one.text())
+                            assertThat(one.description().text())
                                     .isEqualTo(
                                             "postgresql shop refuses connections: 50 requests"
                                                 + " failed in GET /orders and GET /cart; 0% → 100%"
                                                 + " of GET /cart in cart");
-                            assertThat(one.ongoing()).isTrue();
+                            assertThat(one.time().ongoing()).isTrue();
                         });
     }
 
@@ -196,7 +196,7 @@ class IncidentProperties {
         List<Incident> found = inTwentyMinutes(source);
 
         assertThat(found)
-                .extracting(Incident::title)
+                .extracting(incident -> incident.description().title())
                 .containsExactly(
                         "worker has taken no messages in mails process",
                         "worker has taken no messages in bills process");
@@ -242,7 +242,7 @@ class IncidentProperties {
         }
         assertThat(inTwentyMinutes(source))
                 .singleElement()
-                .extracting(Incident::text)
+                .extracting(incident -> incident.description().text())
                 .asString()
                 .matches("mail has taken no messages in .*: web sent 150 messages.*");
     }
@@ -258,7 +258,7 @@ class IncidentProperties {
         }
         assertThat(find(source, "", SpanSource.PRESENT - 900, SpanSource.PRESENT))
                 .singleElement()
-                .extracting(Incident::title)
+                .extracting(incident -> incident.description().title())
                 .isEqualTo("Every service has sent nothing since 03:45:40 UTC");
     }
 
@@ -328,7 +328,7 @@ class IncidentProperties {
                             .failing(minute < 12 ? "" : "500"));
         }
         assertThat(find(source, "{ resource.service.name = `cart` }", 1200, 2399))
-                .extracting(Incident::title)
+                .extracting(incident -> incident.description().title())
                 .containsExactly("cart refuses connections");
     }
 
@@ -342,7 +342,7 @@ class IncidentProperties {
                     server("web", 5).failing(ago > 2 && ago < 9 ? "locked" : ""));
         }
         assertThat(find(source, "", 0, SpanSource.PRESENT))
-                .extracting(Incident::ongoing)
+                .extracting(incident -> incident.time().ongoing())
                 .containsExactly(false);
     }
 
@@ -356,7 +356,7 @@ class IncidentProperties {
         }
         assertThat(find(source, "", 3000, 5000))
                 .extracting(Incident::kind)
-                .containsExactly("fewer_calls");
+                .containsExactly(IncidentKind.FEWER_CALLS);
         assertThat(find(source, "", 3000 + 24 * HOUR, 5000 + 24 * HOUR)).isEmpty();
     }
 
@@ -405,9 +405,9 @@ class IncidentProperties {
                 .singleElement()
                 .satisfies(
                         one -> {
-                            assertThat(one.harm()).startsWith("180 requests failed");
+                            assertThat(one.description().harm()).startsWith("180 requests failed");
                             assertThat(one.cause().message()).isEqualTo("disk full");
-                            assertThat(one.ongoing()).isFalse();
+                            assertThat(one.time().ongoing()).isFalse();
                         });
     }
 
@@ -434,7 +434,7 @@ class IncidentProperties {
                 .singleElement()
                 .satisfies(
                         one ->
-                                assertThat(one.requests())
+                                assertThat(one.impact().requests())
                                         .isCloseTo(5L * shops, within(3L * shops / 2)));
     }
 
@@ -455,8 +455,8 @@ class IncidentProperties {
                 .singleElement()
                 .satisfies(
                         one -> {
-                            assertThat(one.estimated()).isFalse();
-                            assertThat(one.requests()).isEqualTo(5 * 247);
+                            assertThat(one.impact().estimated()).isFalse();
+                            assertThat(one.impact().requests()).isEqualTo(5 * 247);
                         });
     }
 
@@ -490,7 +490,7 @@ class IncidentProperties {
 
         assertThat(inTwentyMinutes(source))
                 .singleElement()
-                .extracting(Incident::requests)
+                .extracting(incident -> incident.impact().requests())
                 .isEqualTo(5 * 20L);
     }
 
@@ -507,9 +507,9 @@ class IncidentProperties {
                 .singleElement()
                 .satisfies(
                         one -> {
-                            assertThat(one.kind()).isEqualTo("failing");
+                            assertThat(one.kind()).isEqualTo(IncidentKind.FAILING);
                             assertThat(one.cause().message()).isEqualTo("volume is full");
-                            assertThat(one.requests()).isEqualTo(1);
+                            assertThat(one.impact().requests()).isEqualTo(1);
                         });
     }
 
@@ -522,9 +522,9 @@ class IncidentProperties {
                     .add(1200 + 60 * step, errors, server("web", 5).failing("locked"));
         }
         Incident incident = inTwentyMinutes(source).getFirst();
-        assertThat(incident.requests()).isEqualTo(122);
-        assertThat(incident.startUnixMs() / 1000).isEqualTo(1200 + 60 * 9);
-        assertThat(incident.endUnixMs()).isGreaterThan(1000 * (1200 + 60 * 13));
+        assertThat(incident.impact().requests()).isEqualTo(122);
+        assertThat(incident.time().startUnixMs() / 1000).isEqualTo(1200 + 60 * 9);
+        assertThat(incident.time().endUnixMs()).isGreaterThan(1000 * (1200 + 60 * 13));
     }
 
     private static List<Incident> inTwentyMinutes(SpanSource source) throws Exception {
