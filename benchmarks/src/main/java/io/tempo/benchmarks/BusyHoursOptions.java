@@ -52,7 +52,10 @@ final class BusyHoursOptions {
         }
         Path copy = Files.createTempDirectory(folder, "bucket-");
         try (Stream<Path> files = Files.find(original, 4, (_, file) -> file.isRegularFile())) {
-            for (Path file : files.toList()) {
+            // The hidden files are the store's locks, which a link would share.
+            for (Path file :
+                    files.filter(file -> !original.relativize(file).toString().startsWith("."))
+                            .toList()) {
                 Path link = copy.resolve(original.relativize(file));
                 Files.createDirectories(link.getParent());
                 Files.createLink(link, file);

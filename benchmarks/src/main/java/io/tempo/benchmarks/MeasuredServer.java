@@ -23,7 +23,7 @@ final class MeasuredServer implements AutoCloseable {
     /** Longer than a backend-worker pauses between two jobs. */
     private static final int IDLE_SECONDS = 15;
 
-    private static final int PATIENCE_SECONDS = 300;
+    private static final int PATIENCE_SECONDS = 1800;
 
     private final Process process;
     private final Path output;
@@ -117,7 +117,7 @@ final class MeasuredServer implements AutoCloseable {
         jvm.onExit().join();
     }
 
-    /** Waits until the server has been idle for a while, for at most five minutes. */
+    /** Waits until the server has been idle for a while, for at most half an hour. */
     void awaitIdle() throws InterruptedException {
         double before = cpuSeconds();
         for (int waited = 0; waited < PATIENCE_SECONDS; waited += IDLE_SECONDS) {
