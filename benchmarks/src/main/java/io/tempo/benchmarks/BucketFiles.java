@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 
 /** The blocks and indexes in the folder of a {@link SlowBucket}. */
@@ -46,15 +47,15 @@ final class BucketFiles {
      *
      * @return the server's CPU seconds when it wrote its last one
      */
-    static double awaitQuiet(MeasuredServer server, Path blocks, int quietSeconds)
+    static double awaitQuiet(DoubleSupplier cpuSeconds, Path blocks, int quietSeconds)
             throws InterruptedException {
         Set<File> seen = new HashSet<>();
-        double cpu = server.cpuSeconds();
+        double cpu = cpuSeconds.getAsDouble();
         int quiet = 0;
         while (quiet++ < quietSeconds) {
             TimeUnit.SECONDS.sleep(1);
             if (seen.addAll(files(blocks))) {
-                cpu = server.cpuSeconds();
+                cpu = cpuSeconds.getAsDouble();
                 quiet = 0;
             }
         }

@@ -3,14 +3,14 @@ package io.tempo.benchmarks;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 
@@ -35,7 +35,16 @@ final class ClusterBenchmark implements Callable<Integer> {
                     "{ } | rate() by (resource.service.name)",
                     "{ } | quantile_over_time(duration, .9) by (name)");
 
-    @Mixin private LocalCluster cluster = new LocalCluster();
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "SERVER",
+            description = "command that runs a component, after --: java -jar tempo.jar")
+    private List<String> server;
+
+    @Option(names = "--directory", description = "for data and logs")
+    private Path directory = Path.of("tempo-data", "components");
+
+    @Mixin private ClusterOptions options = new ClusterOptions();
 
     @Option(names = "--rate", description = "spans of 1 kB a second")
     private int rate = 5_000;
@@ -48,10 +57,9 @@ final class ClusterBenchmark implements Callable<Integer> {
             description = "measure nothing: keep blocks in a folder, and run until stopped")
     private boolean serve;
 
-    private final Map<String, Double> cpuSeconds = new HashMap<>();
-
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
+        LocalCluster cluster = new LocalCluster(server, directory, options, true);
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
         System.out.println("starting; logs  " + cluster.log("*"));
         if (serve) {
@@ -63,21 +71,25 @@ final class ClusterBenchmark implements Callable<Integer> {
         try (SlowBucket bucket = new SlowBucket(cluster.blocks(), Duration.ofMillis(20));
                 LocalCluster _ = cluster) {
             cluster.start("127.0.0.1:" + bucket.port());
-            measure();
+            measure(cluster);
         }
         return 0;
     }
 
-    private void measure() throws IOException, InterruptedException, ExecutionException {
-        report("start");
+    private void measure(LocalCluster cluster)
+            throws IOException, InterruptedException, ExecutionException {
+        ComponentCosts costs = new ComponentCosts(cluster);
+        costs.print("start", 0);
         long start = Instant.now().minusSeconds(60).getEpochSecond();
+        long spans;
         try (ServerApi api = cluster.api("distributor")) {
-            FleetSender.Sent sent =
-                    FleetSender.send(api, rate, Duration.ofSeconds(seconds), Duration.ofSeconds(5));
-            System.out.printf("%n%,d spans were sent%n", sent.spans());
+            spans =
+                    FleetSender.send(api, rate, Duration.ofSeconds(seconds), Duration.ofSeconds(5))
+                            .spans();
+            System.out.printf("%n%,d spans were sent%n", spans);
         }
         Thread.sleep(SETTLING);
-        report("ingest");
+        costs.print("ingest", spans);
         try (ServerApi api = cluster.api("query-frontend")) {
             long end = Instant.now().getEpochSecond();
             System.out.printf("%n%,d spans are found%n", api.count(TENANT, start, end));
@@ -85,7 +97,8 @@ final class ClusterBenchmark implements Callable<Integer> {
                 time(api, query, start, end);
             }
         }
-        report("queries");
+        costs.print("queries", 0);
+        cluster.checkRunning();
     }
 
     private static void time(ServerApi api, String query, long start, long end)
@@ -99,26 +112,5 @@ final class ClusterBenchmark implements Callable<Integer> {
         }
         // Not a median: repetitions may come from a cache.
         System.out.printf("%-52s %s ms%n", query, Arrays.toString(millis));
-    }
-
-    /** Prints the CPU time since the last report, and the peak of resident memory so far. */
-    private void report(String phase) throws IOException {
-        cluster.checkRunning();
-        System.out.printf("%n%-18s %8s %9s%n", phase, "CPU s", "peak MiB");
-        double totalCpu = 0;
-        long totalMemory = 0;
-        for (Map.Entry<String, Process> each : cluster.processes().entrySet()) {
-            double used =
-                    ProcessCost.cpuSeconds(each.getValue())
-                            - cpuSeconds.getOrDefault(each.getKey(), 0.0);
-            long memory = ProcessCost.peakMegabytes(each.getValue());
-            cpuSeconds.merge(each.getKey(), used, Double::sum);
-            System.out.printf("%-18s %8.1f %9d%n", each.getKey(), used, memory);
-            if (LocalCluster.TARGETS.contains(each.getKey())) {
-                totalCpu += used;
-                totalMemory += memory;
-            }
-        }
-        System.out.printf("%-18s %8.1f %9d%n", "all components", totalCpu, totalMemory);
     }
 }

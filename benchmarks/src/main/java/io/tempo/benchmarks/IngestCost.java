@@ -56,7 +56,8 @@ final class IngestCost implements Callable<Integer> {
                     FleetSender.send(
                             setup.api(), rate, Duration.ofSeconds(seconds), Duration.ofSeconds(5));
             double cpu =
-                    BucketFiles.awaitQuiet(server, blocks, quietSeconds) - server.readyCpuSeconds();
+                    BucketFiles.awaitQuiet(server::cpuSeconds, blocks, quietSeconds)
+                            - server.readyCpuSeconds();
             System.out.printf(
                     "ready after %.1f s; %,d spans, %d refused requests%n",
                     server.readySeconds(), sent.spans(), sent.refusals());

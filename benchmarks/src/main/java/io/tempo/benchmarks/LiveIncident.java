@@ -20,6 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -91,6 +92,15 @@ final class LiveIncident implements Callable<Integer> {
     @Option(names = "--requests", description = "prints each request of a page, with its times")
     private boolean showsRequests;
 
+    @Option(
+            names = "--components",
+            description =
+                    "runs the command once for each component, beside a broker, and prints the"
+                            + " cost of each")
+    private boolean components;
+
+    @Mixin private ClusterOptions clusterOptions = new ClusterOptions();
+
     @Mixin private MarketTroubles troubles = new MarketTroubles();
 
     private enum Asked {
@@ -107,6 +117,9 @@ final class LiveIncident implements Callable<Integer> {
     private Supplier<Usage> usage = Usage::ofClock;
     private LongSupplier peakMegabytes = () -> 0;
 
+    /** Adds to the report of a period, given its name and its spans. */
+    private ObjLongConsumer<String> details = (_, _) -> {};
+
     /** The usage and the acknowledged spans at the last report. */
     private Usage reported;
 
@@ -120,8 +133,10 @@ final class LiveIncident implements Callable<Integer> {
         if (command.isEmpty() == running.isEmpty()) {
             throw new IOException("expected either a server's command after --, or --running");
         }
-        if (command.isEmpty() && (quietSeconds > 0 || saved.isPresent() || kept.isPresent())) {
-            throw new IOException("--folder, --settle and --save need a server's command");
+        if (command.isEmpty()
+                && (components || quietSeconds > 0 || saved.isPresent() || kept.isPresent())) {
+            throw new IOException(
+                    "--components, --folder, --settle and --save need a server's command");
         }
         if (kept.isPresent() && Files.exists(kept.get().resolve("bucket"))) {
             throw new IOException(
@@ -133,44 +148,71 @@ final class LiveIncident implements Callable<Integer> {
                 run(api);
             }
         } else {
-            runServer();
+            runInBucket();
         }
         return faults == 0 ? 0 : 1;
     }
 
-    private void runServer() throws IOException, InterruptedException, ExecutionException {
+    private void runInBucket() throws IOException, InterruptedException, ExecutionException {
         Path folder = kept.isPresent() ? kept.get() : Files.createTempDirectory("live");
         Path blocks = folder.resolve("bucket");
-        try (SlowBucket bucket = new SlowBucket(blocks, Duration.ofMillis(20));
-                ServerSetup setup =
-                        ServerSetup.inBucket(
-                                command,
-                                folder.resolve("server"),
-                                bucket,
-                                IngestCost.SETTINGS,
-                                false);
+        try (SlowBucket bucket = new SlowBucket(blocks, Duration.ofMillis(20))) {
+            if (components) {
+                runComponents(folder.resolve("components"), bucket, blocks);
+            } else {
+                runServer(folder.resolve("server"), bucket, blocks);
+            }
+        }
+        if (kept.isEmpty()) {
+            ServerSetup.delete(folder);
+        }
+    }
+
+    private void runServer(Path folder, SlowBucket bucket, Path blocks)
+            throws IOException, InterruptedException, ExecutionException {
+        try (ServerSetup setup =
+                        ServerSetup.inBucket(command, folder, bucket, IngestCost.SETTINGS, false);
                 MeasuredServer server = setup.start()) {
             usage = () -> Usage.of(server, bucket);
             peakMegabytes = server::peakMegabytes;
             run(setup.api());
-            if (saved.isPresent()) {
-                figures.write(saved.get());
-            }
-            if (quietSeconds > 0) {
-                double cpu = BucketFiles.awaitQuiet(server, blocks, quietSeconds);
-                System.out.printf("settled with %.0f CPU seconds%n", cpu - reported.cpuSeconds());
-                BucketFiles.printSizes(blocks, spans);
-            }
-            System.out.printf("peak resident memory %d MiB%n", server.peakMegabytes());
+            finish(blocks);
             if (kept.isPresent()) {
                 server.stop();
             } else {
                 server.kill();
             }
         }
-        if (kept.isEmpty()) {
-            ServerSetup.delete(folder);
+    }
+
+    private void runComponents(Path folder, SlowBucket bucket, Path blocks)
+            throws IOException, InterruptedException, ExecutionException {
+        try (LocalCluster cluster = new LocalCluster(command, folder, clusterOptions, false);
+                ServerApi api = cluster.api("query-frontend")) {
+            Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
+            cluster.start("127.0.0.1:" + bucket.port());
+            usage = () -> Usage.of(cluster.totalCpuSeconds(), bucket);
+            peakMegabytes = cluster::peakMegabytes;
+            details = new ComponentCosts(cluster)::print;
+            details.accept("start", 0);
+            run(api);
+            cluster.checkRunning();
+            finish(blocks);
         }
+    }
+
+    /** Saves the figures, and waits for the last merges, as the options say. */
+    private void finish(Path blocks) throws IOException, InterruptedException {
+        if (saved.isPresent()) {
+            figures.write(saved.get());
+        }
+        if (quietSeconds > 0) {
+            double cpu =
+                    BucketFiles.awaitQuiet(() -> usage.get().cpuSeconds(), blocks, quietSeconds);
+            System.out.printf("settled with %.0f CPU seconds%n", cpu - reported.cpuSeconds());
+            BucketFiles.printSizes(blocks, spans);
+        }
+        System.out.printf("peak resident memory %d MiB%n", peakMegabytes.getAsLong());
     }
 
     /** An incident begins so long before each investigation, and lasts until its end. */
@@ -321,6 +363,7 @@ final class LiveIncident implements Callable<Integer> {
                     "%d requests were given up, the first after %s%n",
                     sent.failures().size(), sent.failures().getFirst());
         }
+        details.accept(period, sent.spans());
         faults += sent.refusals() > 0 || !sent.failures().isEmpty() ? 1 : 0;
     }
 }

@@ -1,8 +1,5 @@
 package io.tempo.benchmarks;
 
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -22,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A Kafka broker and one process of each component, on the loopback address. The configuration
- * suits this project and Tempo. A picocli mixin; {@link #close} may be called from any thread.
+ * suits this project and Tempo. {@link #close} may be called from any thread.
  */
 final class LocalCluster implements AutoCloseable {
 
@@ -46,34 +43,39 @@ final class LocalCluster implements AutoCloseable {
     private static final int GOSSIP = 20;
     private static final int KAFKA = 30;
 
-    @Parameters(
-            arity = "1..*",
-            paramLabel = "SERVER",
-            description = "command that runs a component, after --: java -jar tempo.jar")
-    private List<String> server;
-
-    @Option(names = "--directory", description = "for data and logs")
-    private Path directory = Path.of("tempo-data", "components");
-
-    @Option(names = "--kafka-jars", description = "folder with a broker's libraries")
-    private Path kafkaJars = Path.of("tests/servers/kafka/target/lib");
-
-    @Option(names = "--port", description = "of the API and the UI; the next 31 are used, too")
-    private int port = 3200;
-
-    @Option(names = "--otlp-port", description = "of OTLP/HTTP; OTLP/gRPC has the one before")
-    private int otlpPort = 4318;
-
-    @Option(
-            names = "--partitions",
-            description = "of the topic; Tempo uses one for each live-store")
-    private int partitions = 1;
-
+    private final List<String> server;
+    private final Path directory;
+    private final Path kafkaJars;
+    private final int port;
+    private final int otlpPort;
+    private final int partitions;
+    private final List<String> targets;
     private final SequencedMap<String, Process> processes = new LinkedHashMap<>();
     private String s3 = "";
     private boolean closed;
 
-    /** Where the blocks are stored. */
+    /**
+     * A cluster that is not started yet.
+     *
+     * @param server the command that runs a component
+     * @param directory for data and logs
+     * @param generatesMetrics whether it has a metrics-generator
+     */
+    LocalCluster(
+            List<String> server, Path directory, ClusterOptions options, boolean generatesMetrics) {
+        this.server = server;
+        this.directory = directory;
+        this.kafkaJars = options.kafkaJars;
+        this.port = options.port;
+        this.otlpPort = options.otlpPort;
+        this.partitions = options.partitions;
+        this.targets =
+                TARGETS.stream()
+                        .filter(target -> generatesMetrics || !target.equals("metrics-generator"))
+                        .toList();
+    }
+
+    /** Where the blocks are stored without a bucket. */
     Path blocks() {
         return directory.resolve("blocks").toAbsolutePath();
     }
@@ -95,13 +97,13 @@ final class LocalCluster implements AutoCloseable {
         while (!isOpen(port + KAFKA)) {
             pause(BROKER, deadline);
         }
-        for (String target : TARGETS) {
+        for (String target : targets) {
             List<String> command = new ArrayList<>(server);
             command.add("-target=" + target);
             command.add("-config.file=" + configure(target, "component.yaml"));
             launch(target, command);
         }
-        for (String target : TARGETS) {
+        for (String target : targets) {
             try (ServerApi api = api(target)) {
                 while (!isReady(api)) {
                     pause(target, deadline);
@@ -227,6 +229,23 @@ final class LocalCluster implements AutoCloseable {
     /** The broker, then the components by target. */
     synchronized Map<String, Process> processes() {
         return new LinkedHashMap<>(processes);
+    }
+
+    /** The CPU seconds that each process has used so far. */
+    Map<String, Double> cpuSeconds() {
+        Map<String, Double> used = new LinkedHashMap<>();
+        processes().forEach((name, process) -> used.put(name, ProcessCost.cpuSeconds(process)));
+        return used;
+    }
+
+    /** The CPU seconds of all processes, with the broker. */
+    double totalCpuSeconds() {
+        return processes().values().stream().mapToDouble(ProcessCost::cpuSeconds).sum();
+    }
+
+    /** The sum of the peaks of resident memory, with the broker. */
+    long peakMegabytes() {
+        return processes().values().stream().mapToLong(ProcessCost::peakMegabytes).sum();
     }
 
     @Override

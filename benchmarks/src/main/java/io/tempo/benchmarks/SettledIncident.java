@@ -128,7 +128,7 @@ final class SettledIncident implements Callable<Integer> {
         try (SlowBucket bucket = new SlowBucket(blocks, Duration.ZERO);
                 ServerSetup setup = ServerSetup.inBucket(command, home, bucket, MERGING);
                 MeasuredServer server = setup.start()) {
-            double cpu = BucketFiles.awaitQuiet(server, blocks, quietSeconds);
+            double cpu = BucketFiles.awaitQuiet(server::cpuSeconds, blocks, quietSeconds);
             System.out.printf("merged with %.0f CPU seconds%n", cpu - server.readyCpuSeconds());
             server.stop();
         }

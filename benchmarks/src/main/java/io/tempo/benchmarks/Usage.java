@@ -10,9 +10,13 @@ record Usage(
         double seconds, double cpuSeconds, long writes, long reads, long listings, long bytes) {
 
     static Usage of(MeasuredServer server, SlowBucket bucket) {
+        return of(server.cpuSeconds(), bucket);
+    }
+
+    static Usage of(double cpuSeconds, SlowBucket bucket) {
         return new Usage(
                 System.nanoTime() / 1e9,
-                server.cpuSeconds(),
+                cpuSeconds,
                 bucket.writes(),
                 bucket.reads(),
                 bucket.listings(),

@@ -38,6 +38,8 @@ block_builder:
 metrics_generator:
   ring: {instance_addr: 127.0.0.1}
   storage: {path: "<folder>/generator"}
+query_frontend:
+  query_end_cutoff: 0s
 querier:
   frontend_worker: {frontend_address: "127.0.0.1:<frontend>"}
 backend_scheduler:

@@ -1,0 +1,23 @@
+package io.tempo.benchmarks;
+
+import picocli.CommandLine.Option;
+
+import java.nio.file.Path;
+
+/** The broker and the ports of a {@link LocalCluster}. */
+final class ClusterOptions {
+
+    @Option(names = "--kafka-jars", description = "folder with a broker's libraries")
+    Path kafkaJars = Path.of("tests/servers/kafka/target/lib");
+
+    @Option(names = "--port", description = "of the API and the UI; the next 31 are used, too")
+    int port = 3200;
+
+    @Option(names = "--otlp-port", description = "of OTLP/HTTP; OTLP/gRPC has the one before")
+    int otlpPort = 4318;
+
+    @Option(
+            names = "--partitions",
+            description = "of the topic; Tempo uses one for each live-store")
+    int partitions = 1;
+}
