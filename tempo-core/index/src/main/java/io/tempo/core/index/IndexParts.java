@@ -35,6 +35,10 @@ final class IndexParts {
                     new FlatTablePart(),
                     new RowsPart());
 
+    /** The parts that jobs read. Only a query-frontend reads rollups. */
+    static final List<IndexPart> FOR_JOBS =
+            ALL.stream().filter(part -> !(part instanceof RollupPart)).toList();
+
     /** A quarter, less a margin for the heads and for a day file's longer row group numbers. */
     private static final double SHARE_OF_BLOCK = 0.24;
 
@@ -56,6 +60,7 @@ final class IndexParts {
     /** Writes the index of a block; returns its size. Reads one row group at a time. */
     static long writeBlock(
             BlockReader block,
+            List<IndexPart> parts,
             Optional<TraceCopiesPart> copyFiles,
             OutputStream out,
             long memoryBytes,
@@ -70,7 +75,7 @@ final class IndexParts {
         }
         // Two parts have large builders.
         List<IndexPart.Builder> builders =
-                Stream.concat(ALL.stream(), copyFiles.stream())
+                Stream.concat(parts.stream(), copyFiles.stream())
                         .map(part -> part.builder(block, memoryBytes / 2))
                         .toList();
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
@@ -83,7 +88,7 @@ final class IndexParts {
                 }
                 IndexPart.addRowGroup(builders, rowGroup, block.table(rowGroup), writer);
             }
-            // Flat tables and needles have kept to shares of their row groups. The listed values,
+            // Flat tables and value index have kept to shares of their row groups. The listed values,
             // and then the rollup, get no more than is left.
             for (IndexPart.Builder builder : builders.reversed()) {
                 builder.write(writer);

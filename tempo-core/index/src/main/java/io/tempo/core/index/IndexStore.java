@@ -9,6 +9,7 @@ import io.tempo.core.index.file.DamagedIndexException;
 import io.tempo.core.index.file.IndexCache;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
+import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexVersionException;
 import io.tempo.core.index.file.Weighed;
 import io.tempo.core.model.TenantId;
@@ -74,6 +75,7 @@ public final class IndexStore {
     private final BlockStore blocks;
     private final ObjectStore objects;
     private final IndexCache cache;
+    private final List<IndexPart> parts;
     private final Warnings warnings = new Warnings(IndexStore.class);
 
     private record ReadCatalog(IndexCatalog catalog, long readNanos) implements Weighed {
@@ -96,7 +98,12 @@ public final class IndexStore {
      * @param cacheBytes for catalogs, heads and decoded pages
      */
     public IndexStore(BlockStore blocks, long cacheBytes) {
+        this(blocks, cacheBytes, IndexParts.ALL);
+    }
+
+    private IndexStore(BlockStore blocks, long cacheBytes, List<IndexPart> parts) {
         this.blocks = blocks;
+        this.parts = parts;
         this.objects = blocks.objects();
         this.cache = new IndexCache(cacheBytes);
     }
@@ -107,6 +114,11 @@ public final class IndexStore {
      */
     public static IndexStore of(BlockPart local) {
         return new IndexStore(local.store(), 256 << 10);
+    }
+
+    /** Writes the indexes of blocks that no query-frontend sees, so without rollups. */
+    public static IndexStore forJobs(BlockStore blocks) {
+        return new IndexStore(blocks, 0, IndexParts.FOR_JOBS);
     }
 
     /** The blocks that are indexed. */
@@ -157,7 +169,7 @@ public final class IndexStore {
         indexNewBlock(meta, Optional::empty, memoryBytes, Thread.currentThread()::isInterrupted);
     }
 
-    /** Likewise; asks for the block's excerpts only if it is indexed. */
+    /** Indexes a new block if it is large enough, and only then asks for its trace copies. */
     public void indexNewBlock(
             BlockMeta meta,
             Supplier<Optional<TraceCopiesPart>> copyFiles,
@@ -190,7 +202,7 @@ public final class IndexStore {
         return writeBlockIndex(meta, Optional.empty(), memoryBytes, cancelled);
     }
 
-    /** Likewise, possibly with excerpts. */
+    /** Makes and stores the index of a finished block, possibly with trace copies. */
     public IndexEntry writeBlockIndex(
             BlockMeta meta,
             Optional<TraceCopiesPart> copyFiles,
@@ -203,7 +215,8 @@ public final class IndexStore {
             // A cache of its own, so that indexing does not evict what queries need.
             BlockReader block = BlockReader.open(meta, source, new ColumnCache(memoryBytes / 4));
             long size =
-                    IndexParts.writeBlock(block, copyFiles, out, memoryBytes * 3 / 4, cancelled);
+                    IndexParts.writeBlock(
+                            block, parts, copyFiles, out, memoryBytes * 3 / 4, cancelled);
             commit(out, cancelled);
             cache.forget(Set.of(key));
             return new IndexEntry(key, size, List.of(meta.blockId()));
