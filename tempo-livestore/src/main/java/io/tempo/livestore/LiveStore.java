@@ -1,6 +1,7 @@
 package io.tempo.livestore;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.SpanSink;
@@ -201,7 +202,13 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         directoryLock = DirectoryLock.take("live_store.wal.path", settings.walPath());
         // Local and stored blocks share a cache, since the same queries read them.
         ColumnCache columns = backend.store().columns();
-        blocks = new LocalBlocks(settings, context.policy(), localObjects, columns);
+        blocks =
+                new LocalBlocks(
+                        settings,
+                        context.policy(),
+                        localObjects,
+                        columns,
+                        store -> new IndexStore(store, 0));
         completer = new SegmentCompleter(context, blocks, tasks, this::completed);
         Recovery started = new Recovery(context, blocks, tenants, finishedLogs);
         started.begin();

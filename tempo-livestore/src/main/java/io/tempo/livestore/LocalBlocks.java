@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -58,12 +59,14 @@ final class LocalBlocks implements AutoCloseable {
 
     /**
      * @param columns for what is decoded of the blocks' files
+     * @param indexes gives what writes the indexes of these blocks
      */
     LocalBlocks(
             LiveStoreSettings settings,
             TenantPolicy policy,
             ObjectStores stores,
-            ColumnCache columns)
+            ColumnCache columns,
+            Function<BlockStore, IndexStore> indexes)
             throws IOException {
         this.settings = settings;
         this.policy = policy;
@@ -71,7 +74,7 @@ final class LocalBlocks implements AutoCloseable {
         this.damagedDirectory = settings.walPath().resolve("damaged");
         long cacheBytes = settings.localCacheBytes();
         this.store = new BlockStore(stores.open(directory), cacheBytes, cacheBytes, columns);
-        this.indexes = new IndexStore(store, 0);
+        this.indexes = indexes.apply(store);
     }
 
     /** What a folder below a tenant's is. */

@@ -2,6 +2,7 @@ package io.tempo.livestore;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.files.FileTrees;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.DirectoryLock;
 import io.tempo.core.storage.LocalObjectStore;
@@ -92,7 +93,8 @@ public final class SectionStores implements AutoCloseable {
                         context.settings(),
                         context.policy(),
                         objects,
-                        new ColumnCache(COLUMN_CACHE_BYTES));
+                        new ColumnCache(COLUMN_CACHE_BYTES),
+                        IndexStore::forJobs);
     }
 
     /** A store with nothing in it, for a partition. */

@@ -9,9 +9,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumns;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.tracerows.RowsPart;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.kafka.Section;
+import io.tempo.core.load.LoadShape;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.LocalObjectStore;
@@ -155,6 +160,35 @@ class SectionStoreTest {
         assertEachOnce(spans(store, block -> false), expected);
         store.close();
         return null;
+    }
+
+    @Test
+    void theIndexOfALocalBlockHasRowsButNoRollup() throws Exception {
+        try (SectionStores stores =
+                new SectionStores(
+                        new LiveStoreKit(directory).settings(50 << 20, 0, 256 << 20),
+                        FixedPolicy.NO_LIMITS,
+                        Clock.systemUTC(),
+                        new SimpleMeterRegistry())) {
+            stores.open();
+            SectionStore store = stores.create();
+            store.begin(new Section(0, 0, 0));
+            LoadShape load = new LoadShape(1);
+            long now = System.currentTimeMillis();
+            for (int request = 0; request < 60; request++) {
+                store.push(TENANT, LiveStoreKit.batch(load.request(request, now * 1_000_000)), now);
+            }
+            store.flush();
+            assertThat(stores.awaitIdle(LiveStoreKit.LONG)).isTrue();
+
+            try (RecentView view = store.open(TENANT, _ -> false).orElseThrow()) {
+                BlockPart block = (BlockPart) view.parts().getFirst();
+                IndexStore indexes = IndexStore.of(block);
+                IndexFile index = indexes.open(indexes.earlyIndex(block.meta()).orElseThrow());
+                assertThat(RowsPart.isIn(index)).isTrue();
+                assertThat(index.hasEarlierVersionOf("rollup.directories.99")).isFalse();
+            }
+        }
     }
 
     @Test
