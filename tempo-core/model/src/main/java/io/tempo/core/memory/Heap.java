@@ -14,6 +14,12 @@ public interface Heap {
     /** How much of that was in use after its last collection, or now if that is less. */
     long oldLiveBytes();
 
+    /**
+     * How much of that is in use now, with garbage, if the collector frees it beside the
+     * application. Otherwise 0, since such a collector waits until it is full.
+     */
+    long oldUncollectedBytes();
+
     /** The time for which collections have paused the application so far. */
     long pausedMillis();
 

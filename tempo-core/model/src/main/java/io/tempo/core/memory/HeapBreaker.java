@@ -9,11 +9,17 @@ import io.tempo.core.tasks.Warnings;
  * collection leaves the old generation nearly full, the breaker trips: caches are emptied and scans
  * get no memory. After each further collection that leaves it full, queries {@linkplain
  * QueryMemory#relieve give way}. For one thread.
+ *
+ * <p>Scans can also make garbage faster than a concurrent collector frees it, which would end in a
+ * full collection. While that threatens, they run one at a time.
  */
 public final class HeapBreaker {
 
     /** Of the old generation. */
     private static final double FULL = 0.92;
+
+    /** Of the old generation, with garbage. G1 has begun to mark before it is so full. */
+    private static final double CROWDED = 0.85;
 
     /** Time for caches and ended queries to release their memory. */
     private static final long RELEASE_MILLIS = 300;
@@ -61,6 +67,7 @@ public final class HeapBreaker {
      */
     public void check(long nowMillis) {
         checkStall(nowMillis);
+        pool.setCollectorBehind(heap.oldUncollectedBytes() > CROWDED * heap.oldCapacityBytes());
         if (!pool.isHeapFull()) {
             // What a concurrent collector has left may include garbage.
             if (isFull() && isFullAfterCollection()) {

@@ -22,6 +22,9 @@ final class JvmHeap implements Heap {
                     .filter(collector -> !collector.getName().endsWith("Cycles"))
                     .toArray(GarbageCollectorMXBean[]::new);
 
+    /** The old generations of the serial and the parallel collector have these names. */
+    private final boolean isConcurrent = !old.getName().matches("Tenured Gen|PS Old Gen");
+
     @Override
     public long oldCapacityBytes() {
         long max = old.getUsage().getMax();
@@ -32,6 +35,11 @@ final class JvmHeap implements Heap {
     public long oldLiveBytes() {
         MemoryUsage collected = old.getCollectionUsage();
         return collected == null ? 0 : Math.min(collected.getUsed(), old.getUsage().getUsed());
+    }
+
+    @Override
+    public long oldUncollectedBytes() {
+        return isConcurrent ? old.getUsage().getUsed() : 0;
     }
 
     /** Allocates nothing, so that it works in a full heap. */

@@ -29,6 +29,7 @@ public final class MemoryPool {
     private final List<Cache> caches = new CopyOnWriteArrayList<>();
     private final QueryMemory queries;
     private volatile boolean heapFull;
+    private volatile boolean collectorBehind;
     private volatile BooleanSupplier ingestBehind = () -> false;
 
     /** The steps that caches may fill now. Written while this is locked. */
@@ -92,8 +93,14 @@ public final class MemoryPool {
         ingestBehind = isBehind;
     }
 
-    boolean isIngestBehind() {
-        return ingestBehind.getAsBoolean();
+    /** Likewise while the garbage collector is behind; the next {@link #rebalance} applies it. */
+    void setCollectorBehind(boolean behind) {
+        collectorBehind = behind;
+    }
+
+    /** Whether only one scan may run at a time. */
+    boolean areScansThrottled() {
+        return collectorBehind || ingestBehind.getAsBoolean();
     }
 
     private void measure(String use, LongSupplier bytes) {

@@ -352,7 +352,7 @@ public final class QueryMemory {
                 held[purpose.ordinal()] - heldBy(request.job, purpose) - heldBy(leader, purpose);
         return all <= room
                 && others + request.bytes <= room * purpose.share
-                && (purpose == Purpose.LOOKUP || !(pool.isHeapFull() || pool.isIngestBehind()));
+                && (purpose == Purpose.LOOKUP || !(pool.isHeapFull() || pool.areScansThrottled()));
     }
 
     private static long heldBy(Reservation job, Purpose purpose) {

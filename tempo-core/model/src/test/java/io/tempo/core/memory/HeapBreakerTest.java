@@ -24,6 +24,7 @@ final class HeapBreakerTest {
     private static final class TestHeap implements Heap {
         long reachable;
         long measured;
+        long uncollected;
         long paused;
 
         @Override
@@ -34,6 +35,11 @@ final class HeapBreakerTest {
         @Override
         public long oldLiveBytes() {
             return measured;
+        }
+
+        @Override
+        public long oldUncollectedBytes() {
+            return uncollected;
         }
 
         @Override
@@ -94,6 +100,25 @@ final class HeapBreakerTest {
         scan.run();
         assertThatThrownBy(scan::run).as("it would wait").isInstanceOf(CancellationException.class);
         assertThat(query.isEnded()).isFalse();
+    }
+
+    @Test
+    void whileGarbageFillsTheHeapScansRunOneAtATimeAndTheCachesStay() {
+        AtomicLong cache = new AtomicLong();
+        pool.addCache(160, cache::set);
+        QueryAccount query = pool.queries().open("t");
+        Runnable scan =
+                () -> query.reserve(Purpose.SCAN).awaitSet(Purpose.SCAN, 10, () -> {}, () -> true);
+        heap.uncollected = 880;
+        pass(1, 0);
+
+        scan.run();
+        assertThatThrownBy(scan::run).as("it would wait").isInstanceOf(CancellationException.class);
+        assertThat(cache).hasValue(160);
+
+        heap.uncollected = 400;
+        pass(1, 0);
+        scan.run();
     }
 
     @Test
