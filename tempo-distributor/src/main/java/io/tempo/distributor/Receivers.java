@@ -25,20 +25,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
- * Runs the receivers that applications send spans to. Requests are checked and stored on virtual
- * threads, at most as many as the memory budget of their bodies allows.
+ * Runs the receivers that applications send spans to. Requests are checked and stored on {@link
+ * IngestThreads}, at most as many as the memory budget of their bodies allows.
  */
 public final class Receivers implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Receivers.class);
 
-    private final ExecutorService workers =
-            Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("ingest-", 0).factory());
+    /** Enough for the requests that arrive during a pause of the collector. */
+    private static final int MAX_PLATFORM_THREADS = 128;
+
+    private final IngestThreads workers = new IngestThreads(MAX_PLATFORM_THREADS);
     private final List<Server> servers = new ArrayList<>();
 
     /** The receivers that are not servers. */
