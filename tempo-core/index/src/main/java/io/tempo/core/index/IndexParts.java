@@ -88,7 +88,7 @@ final class IndexParts {
                 }
                 IndexPart.addRowGroup(builders, rowGroup, block.table(rowGroup), writer);
             }
-            // Flat tables and value index have kept to shares of their row groups. The listed values,
+            // Flat tables and hashes have kept to shares of their row groups. The listed values,
             // and then the rollup, get no more than is left.
             for (IndexPart.Builder builder : builders.reversed()) {
                 builder.write(writer);
