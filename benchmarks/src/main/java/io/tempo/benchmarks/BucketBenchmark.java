@@ -131,7 +131,7 @@ final class BucketBenchmark implements Callable<Integer> {
             this.data = data;
             this.bucket = bucket;
             this.setup = setup;
-            this.questions = BucketQuestion.all(data.valueHash());
+            this.questions = BucketQuestion.all(data.soughtSpan());
         }
 
         void run() throws IOException, InterruptedException {

@@ -20,26 +20,26 @@ record BucketQuestion(String name, String path, String query, String results, bo
 
     private static final String ROOTS = "{ nestedSetParent < 0 }";
 
-    static List<BucketQuestion> all(DaysOfTraces.ValueHash valueHash) {
+    static List<BucketQuestion> all(DaysOfTraces.SoughtSpan soughtSpan) {
         return List.of(
                 new BucketQuestion(
                         "a trace by id",
-                        "/api/v2/traces/" + valueHash.traceId() + "?",
+                        "/api/v2/traces/" + soughtSpan.traceId() + "?",
                         "",
                         "/trace/resourceSpans",
                         true),
                 search(
                         "a key of every span",
-                        "{ span.request.id = \"" + valueHash.requestId() + "\" }",
+                        "{ span.request.id = \"" + soughtSpan.requestId() + "\" }",
                         true),
                 search(
                         "a key of one span in 100",
-                        "{ span.order.id = \"" + valueHash.orderId() + "\" }",
+                        "{ span.order.id = \"" + soughtSpan.orderId() + "\" }",
                         true),
                 search(
                         "the same unscoped, and a cluster",
                         "{ .order.id = \"%s\" && .k8s.cluster.name = \"%s\" }"
-                                .formatted(valueHash.orderId(), DaysOfTraces.ORDER_CLUSTER),
+                                .formatted(soughtSpan.orderId(), DaysOfTraces.ORDER_CLUSTER),
                         true),
                 search("a key that no span has", "{ span.no.such.key = \"x\" }", false),
                 search(

@@ -161,10 +161,10 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
     }
 
     /** Values that occur in one trace only. */
-    record ValueHash(String traceId, String requestId, String orderId) {}
+    record SoughtSpan(String traceId, String requestId, String orderId) {}
 
     /** Values from the oldest block, which both tenants have. */
-    ValueHash valueHash() throws IOException {
+    SoughtSpan soughtSpan() throws IOException {
         TracesData request = TracesData.parseFrom(shape().request(0, startNanos(0)));
         Span span = request.getResourceSpans(0).getScopeSpans(0).getSpans(0);
         String requestId =
@@ -174,7 +174,7 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
                         .orElseThrow()
                         .getValue()
                         .getStringValue();
-        return new ValueHash(
+        return new SoughtSpan(
                 HexFormat.of().formatHex(span.getTraceId().toByteArray()), requestId, orderId(0));
     }
 }
