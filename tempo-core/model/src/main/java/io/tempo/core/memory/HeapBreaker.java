@@ -21,6 +21,9 @@ public final class HeapBreaker {
     /** Of the old generation, with garbage. G1 has begun to mark before it is so full. */
     private static final double CROWDED = 0.85;
 
+    /** Time for a concurrent collector to mark the heap on busy processors. */
+    private static final long MARKING_MILLIS = 5_000;
+
     /** Time for caches and ended queries to release their memory. */
     private static final long RELEASE_MILLIS = 300;
 
@@ -40,6 +43,7 @@ public final class HeapBreaker {
     private final Runnable onStall;
     private final Counter trips;
     private final Warnings warnings = new Warnings(HeapBreaker.class);
+    private long hadRoomMillis;
     private long collectAtMillis;
     private long windowStartMillis;
     private long pausedBeforeWindow;
@@ -67,10 +71,15 @@ public final class HeapBreaker {
      */
     public void check(long nowMillis) {
         checkStall(nowMillis);
-        pool.setCollectorBehind(heap.oldUncollectedBytes() > CROWDED * heap.oldCapacityBytes());
+        boolean isBehind = heap.oldUncollectedBytes() > CROWDED * heap.oldCapacityBytes();
+        pool.setCollectorBehind(isBehind);
+        if (!isFull()) {
+            hadRoomMillis = nowMillis;
+        }
         if (!pool.isHeapFull()) {
-            // What a concurrent collector has left may include garbage.
-            if (isFull() && isFullAfterCollection()) {
+            // What a concurrent collector has left may be garbage that it is about to find.
+            boolean mayBeMarking = isBehind && nowMillis - hadRoomMillis < MARKING_MILLIS;
+            if (!mayBeMarking && isFull() && isFullAfterCollection()) {
                 trip(nowMillis);
             }
         } else if (!isFull()) {

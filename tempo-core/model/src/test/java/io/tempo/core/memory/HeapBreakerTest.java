@@ -122,6 +122,23 @@ final class HeapBreakerTest {
     }
 
     @Test
+    void aConcurrentCollectorGetsTimeToMarkBeforeAFullCollection() {
+        heap.reachable = 400;
+        heap.uncollected = 950;
+        for (int round = 0; round < 3; round++) {
+            heap.measured = 950;
+            pass(4, 0);
+            assertThat(heap.measured).as("nothing was collected").isEqualTo(950);
+            heap.measured = 600;
+            pass(1, 0);
+        }
+
+        heap.measured = 950;
+        pass(6, 0);
+        assertThat(heap.measured).isEqualTo(400);
+    }
+
+    @Test
     void onlyAWholeMinuteOfCollectionsIsAStall() {
         pass(300, 800);
         pass(50, 980);
