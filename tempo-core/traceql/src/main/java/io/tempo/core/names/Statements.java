@@ -102,17 +102,22 @@ public final class Statements {
             CacheBuilder.newBuilder()
                     .maximumWeight(4 << 20)
                     .weigher((String text, String name) -> 150 + text.length() + name.length())
-                    .build(CacheLoader.from(Statements::shortened));
+                    .build(CacheLoader.from(Statements::nameOfTemplate));
 
     private Statements() {}
 
     /** The name of a statement that is SQL; "" if it has no word, as when a pool tests a server. */
     static String nameOf(String sql) {
-        String text = withoutValues(sql.substring(0, Math.min(sql.length(), MAX_SCANNED)));
+        return NAMES.getUnchecked(
+                withoutValues(sql.substring(0, Math.min(sql.length(), MAX_SCANNED))));
+    }
+
+    private static String nameOfTemplate(String withoutValues) {
+        String text = withoutValues;
         Matcher settings = SETTINGS.matcher(text);
         text = settings.lookingAt() ? text.substring(settings.end()) : text;
         text = HANDLE.matcher(text).replaceFirst("$1 ?");
-        return text.chars().anyMatch(Character::isLetter) ? NAMES.getUnchecked(text) : "";
+        return text.chars().anyMatch(Character::isLetter) ? shortened(text) : "";
     }
 
     /**

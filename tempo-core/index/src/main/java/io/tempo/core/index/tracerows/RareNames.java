@@ -51,8 +51,11 @@ final class RareNames {
             FIELDS.forEach(field -> ranks.add(ranksOf(field)));
             kept = Math.min(MOST_KEPT, ranks.stream().mapToInt(Map::size).max().orElse(0));
         }
+        if (kept <= 1) {
+            return false;
+        }
         kept /= 2;
-        return kept > 0;
+        return true;
     }
 
     private Map<Object, Integer> ranksOf(Function<SeriesKey, Object> field) {

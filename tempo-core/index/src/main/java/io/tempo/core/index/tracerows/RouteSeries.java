@@ -61,6 +61,9 @@ public final class RouteSeries implements Weighed {
     /** The cells of all series, sorted by series, step and bucket. */
     private final PackedColumns cells;
 
+    /** The row of the first cell of each series, followed by the number of cells. */
+    private final int[] firstCells;
+
     /** Receives the cells of a series. */
     @FunctionalInterface
     public interface CellVisitor {
@@ -75,6 +78,13 @@ public final class RouteSeries implements Weighed {
         this.stepSeconds = stepSeconds;
         this.keys = keys;
         this.cells = cells;
+        firstCells = new int[keys.size() + 1];
+        for (int series = 1, cell = 0; series < firstCells.length; series++) {
+            while (cell < cells.rows() && cells.get(SERIES, cell) < series) {
+                cell++;
+            }
+            firstCells[series] = cell;
+        }
     }
 
     /** Computes the series of all traces of a table. */
@@ -102,13 +112,15 @@ public final class RouteSeries implements Weighed {
      */
     public static RouteSeries sum(List<RouteSeries> all, int stepSeconds, int maxCells) {
         RareNames rare = new RareNames(all);
-        while (true) {
+        do {
             Builder sum = new Builder(stepSeconds);
-            all.forEach(one -> sum.add(one, rare::replace));
-            if (sum.fits(maxCells) || !rare.keepFewer()) {
+            if (all.stream().allMatch(one -> sum.add(one, rare::replace, maxCells))) {
                 return sum.build();
             }
-        }
+        } while (rare.keepFewer());
+        Builder sum = new Builder(stepSeconds);
+        all.forEach(one -> sum.add(one, rare::replace, Integer.MAX_VALUE));
+        return sum.build();
     }
 
     /** Returns the length of a step in seconds. */
@@ -128,8 +140,7 @@ public final class RouteSeries implements Weighed {
 
     /** Visits the cells of one series, ordered by step and bucket. */
     public void forEach(int series, CellVisitor visitor) {
-        int end = cells.firstAtLeast(SERIES, series + 1L);
-        for (int cell = cells.firstAtLeast(SERIES, series); cell < end; cell++) {
+        for (int cell = firstCells[series]; cell < firstCells[series + 1]; cell++) {
             visitor.visit(
                     cells.get(STEP, cell),
                     cells.getInt(BUCKET, cell),
@@ -206,8 +217,9 @@ public final class RouteSeries implements Weighed {
             sums[at + 2] = LongMath.saturatedAdd(sums[at + 2], micros);
         }
 
-        private void add(RouteSeries other, UnaryOperator<SeriesKey> renaming) {
-            for (int series = 0; series < other.keys.size(); series++) {
+        /** Adds other series under new keys. Stops and returns false once the sum is too large. */
+        private boolean add(RouteSeries other, UnaryOperator<SeriesKey> renaming, int maxCells) {
+            for (int series = 0; series < other.keys.size() && fits(maxCells); series++) {
                 int own = numberOf(renaming.apply(other.keys.get(series)));
                 other.forEach(
                         series,
@@ -220,6 +232,7 @@ public final class RouteSeries implements Weighed {
                                         calls,
                                         micros));
             }
+            return fits(maxCells);
         }
 
         boolean fits(int maxCells) {

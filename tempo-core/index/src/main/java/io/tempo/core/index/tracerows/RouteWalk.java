@@ -50,6 +50,7 @@ public final class RouteWalk {
     private final List<SeriesKey> keys = new ArrayList<>();
     private final Map<SeriesKey, Integer> numbers = new HashMap<>();
     private final Map<ErrorKey, String> groupIds = new HashMap<>();
+    private final Map<String, String> peers = new HashMap<>();
 
     /**
      * Numbers the combinations of span types seen so far, so that the series of each is looked up
@@ -337,7 +338,7 @@ public final class RouteWalk {
                 type.service(),
                 routeOf(entry),
                 kind,
-                isCall ? Dependencies.atAnyAddress(type.peer()) : "",
+                isCall ? peerOf(type) : "",
                 other == NONE ? "" : types[other].service(),
                 kind == Kind.SENDING
                         ? type.operation()
@@ -386,9 +387,7 @@ public final class RouteWalk {
                             types[span].service(),
                             routeOf(entries[span]),
                             fails ? Kind.FAILURES : Kind.OTHER_ERRORS,
-                            call == NONE
-                                    ? group.peer()
-                                    : Dependencies.atAnyAddress(types[call].peer()),
+                            call == NONE ? group.peer() : peerOf(types[call]),
                             "",
                             group.operation(),
                             groupIds.computeIfAbsent(group, ErrorKey::id),
@@ -396,5 +395,9 @@ public final class RouteWalk {
                             error.adjustedCount());
             visitor.visit(numberOf(key), error.second(), 1, totals[entries[span]] / 1000);
         }
+    }
+
+    private String peerOf(SpanType call) {
+        return peers.computeIfAbsent(call.peer(), Dependencies::atAnyAddress);
     }
 }
