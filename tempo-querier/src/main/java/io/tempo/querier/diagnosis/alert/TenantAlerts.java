@@ -66,6 +66,9 @@ final class TenantAlerts {
     /** The ends of alerts that Alertmanager has not accepted yet. */
     private final Map<Alert.Labels, Alert> ends = new LinkedHashMap<>();
 
+    /** The firing alerts that Alertmanager has accepted since the latest poll. */
+    private final Set<Alert.Labels> delivered = new HashSet<>();
+
     /**
      * An alert whose incident has not been seen to end.
      *
@@ -134,6 +137,7 @@ final class TenantAlerts {
                 incident.cause(),
                 new Firing(labels, incident, incident.isFailing() ? now : since, now, false));
         ends.remove(labels);
+        delivered.remove(labels);
     }
 
     private void endOrLose(Firing alert, Poll poll) {
@@ -159,10 +163,14 @@ final class TenantAlerts {
     /** Returns the alerts to send now, and forgets those that are too old. */
     synchronized List<Alert> due(Instant now) {
         firing.values().removeIf(one -> one.isForgotten(now));
+        delivered.removeIf(labels -> !firing.containsKey(labels.cause()));
         ends.values().removeIf(end -> now.isAfter(end.endsAt().plus(END_KEPT)));
         List<Alert> due = new ArrayList<>(ends.values());
         for (Firing one : firing.values()) {
-            if (!one.lost() && !STALE.contains(Duration.between(one.seen(), now))) {
+            Duration age = Duration.between(one.seen(), now);
+            boolean isNews =
+                    age.compareTo(STALE.lowerEndpoint()) < 0 && !delivered.contains(one.labels());
+            if (!one.lost() && (isNews || age.compareTo(STALE.upperEndpoint()) > 0)) {
                 due.add(
                         new Alert(
                                 one.labels(),
@@ -177,6 +185,10 @@ final class TenantAlerts {
     /** Records that Alertmanager has accepted an alert, so that an end is not sent again. */
     synchronized void accepted(Alert alert) {
         ends.remove(alert.labels(), alert);
+        Firing current = firing.get(alert.labels().cause());
+        if (current != null && current.latest().equals(alert.latest())) {
+            delivered.add(alert.labels());
+        }
     }
 
     synchronized boolean isEmpty() {

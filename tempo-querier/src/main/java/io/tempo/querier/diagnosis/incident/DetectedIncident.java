@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
+import io.tempo.core.index.tracerows.SeriesKey;
 import io.tempo.querier.diagnosis.Selection;
 
 import java.util.IntSummaryStatistics;
@@ -45,15 +46,18 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     }
 
     IncidentId id() {
-        Anomaly cause = fault.cause(kind());
-        return IncidentId.of(
-                start,
-                kind(),
-                fault.suspect(kind()).name()
-                        + " "
-                        + (kind().isError()
-                                ? fault.errorOf(kind())
-                                : cause.subject().kind() + fault.silentConsumer()));
+        return IncidentId.of(start, kind(), fault.suspect(kind()).name() + " " + symptom());
+    }
+
+    /** Returns what tells this incident from others that have the same suspect. */
+    private String symptom() {
+        SeriesKey cause = fault.cause(kind()).subject();
+        if (!kind().isError()) {
+            return cause.kind() + fault.silentConsumer();
+        }
+        // Each caller reports an outage in its own words, and any of them may have the most errors.
+        boolean isSeenByCallers = !fault.suspect(kind()).equals(CallGraph.service(cause.service()));
+        return isSeenByCallers && !isFailing() ? "" : fault.errorOf(kind());
     }
 
     boolean isSilence() {

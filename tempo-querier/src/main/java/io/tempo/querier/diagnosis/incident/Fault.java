@@ -283,7 +283,8 @@ final class Fault {
         SeriesKey cause = cause(worst().kind()).subject();
         boolean isOnly =
                 worst().kind() == Anomaly.Kind.SILENCE
-                        && main().map(Anomaly::subject)
+                        && main().filter(one -> one.isOver() == worst().isOver())
+                                .map(Anomaly::subject)
                                 .filter(subject -> subject.service().equals(cause.service()))
                                 .allMatch(subject -> subject.route().equals(cause.route()));
         return isOnly ? cause.route() : "";

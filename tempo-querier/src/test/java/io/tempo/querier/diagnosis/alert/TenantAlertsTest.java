@@ -75,6 +75,13 @@ class TenantAlertsTest {
     }
 
     @Test
+    void anObservationIsSentOnce() {
+        alerts.accepted(poll(10, ongoing(IncidentKind.ERRORS, "cart", 8)).getFirst());
+        assertThat(alerts.due(at(10))).isEmpty();
+        assertThat(poll(11, ongoing(IncidentKind.ERRORS, "cart", 8))).hasSize(1);
+    }
+
+    @Test
     void missingDataBeginsNoSilence() {
         List<String> missing = List.of("a block");
         alerts.update(

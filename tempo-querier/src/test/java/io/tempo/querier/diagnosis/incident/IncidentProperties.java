@@ -167,7 +167,7 @@ class IncidentProperties {
 
     @Example
     void anOutageKeepsItsIdWhenAnotherCallerTakesTheLead() throws Exception {
-        Set<List<String>> names = new HashSet<>();
+        Set<String> ids = new HashSet<>();
         for (String busier : List.of("cart", "orders")) {
             SpanSource source = new SpanSource();
             for (int minute = 0; minute < 20; minute++) {
@@ -176,13 +176,13 @@ class IncidentProperties {
                     Call query = client(service, 2).with("db.system", "postgresql").failing(error);
                     source.add(
                             1200 + 60 * minute,
-                            service.equals(busier) ? 12 : 10,
+                            service.equals(busier) ? 100 : 10,
                             server(service, 5, query).failing(error.isEmpty() ? "" : "500"));
                 }
             }
-            inTwentyMinutes(source).forEach(one -> names.add(List.of(one.id(), one.service())));
+            inTwentyMinutes(source).forEach(one -> ids.add(one.id()));
         }
-        assertThat(names).hasSize(1);
+        assertThat(ids).hasSize(1);
     }
 
     @Example
