@@ -15,8 +15,8 @@ public final class Figures {
     private Figures() {}
 
     /**
-     * Returns the {@code q}-quantile of a figure over sampled traces, using their weights; 0 if
-     * there are no traces.
+     * Returns the {@code q}-quantile of a value, such as the duration, over sampled traces, using
+     * their weights; 0 if there are no traces.
      */
     public static double quantile(
             Collection<WeightedTrace> traces, ToDoubleFunction<WeightedTrace> figure, double q) {

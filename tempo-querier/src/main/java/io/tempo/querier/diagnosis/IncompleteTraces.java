@@ -37,10 +37,11 @@ public final class IncompleteTraces {
     }
 
     /**
-     * Returns whether the errors of calls without a callee span were probably passed on from a
+     * Returns whether failed calls without a callee span probably only passed on the error of a
      * callee whose span is missing. That requires other traces to show the same call passing errors
-     * on. If the error also occurs in old traces that seem complete, it counts as the call's own,
-     * unless it is passed on far more often.
+     * on, {@code passedOn} times. If such calls also fail in complete-looking traces that are over
+     * 30 seconds old, more often than a loss of 5% of the spans explains, the error is the call's
+     * own.
      */
     public boolean isPassedOn(ErrorTally withoutCallee, double passedOn) {
         return passedOn > 0
@@ -48,14 +49,17 @@ public final class IncompleteTraces {
     }
 
     /**
-     * Returns whether a trace is so recent that some of its spans may still wait in a collector
-     * with a backlog.
+     * Returns whether a trace ended within the last five and a half minutes, so that some of its
+     * spans may still wait in a collector with a backlog.
      */
     public boolean mayLackParts(TraceMatch trace) {
         return Figures.unixMillis(endNanos(trace)) >= recentMillis - BACKLOG.toMillis();
     }
 
-    /** Returns whether a trace is recent and lacks the parent of some span. */
+    /**
+     * Returns whether a trace ended within the last {@link #ARRIVAL}, and lacks the parent of some
+     * span.
+     */
     private boolean lacksParent(TraceMatch trace) {
         return isRecent(trace) && trace.details().request().getIncomplete();
     }

@@ -20,7 +20,10 @@ public record Operation(String service, String name, String peer, boolean isEdge
         this(service, name, "", false);
     }
 
-    /** Returns the operation of an entry in a call tree, without its peer. */
+    /**
+     * Returns the operation of a node in a trace's call tree, without the host or service that it
+     * calls.
+     */
     public static Operation of(TraceCall call) {
         return new Operation(call.getServiceName(), call.getName());
     }
@@ -34,7 +37,8 @@ public record Operation(String service, String name, String peer, boolean isEdge
     }
 
     /**
-     * Returns the hash by which queries on index rows identify this operation. It ignores the peer.
+     * Returns the hash of this operation's service and name, by which {@link ListMatchingTraces}
+     * identifies it.
      */
     public long hash() {
         return ListMatchingTraces.hashOf(service, name);

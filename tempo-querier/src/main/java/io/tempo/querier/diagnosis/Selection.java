@@ -120,8 +120,8 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /**
-     * Selects all traces in a range, and in the margin around it in which fragments of split traces
-     * are looked for.
+     * Selects all traces in a time range, widened by {@link TraceRange#reachSeconds} at both ends
+     * so that it includes the earlier and later spans of its traces.
      */
     public static Selection around(TraceRange extent) {
         return new Selection(
@@ -131,8 +131,8 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /**
-     * Returns this selection with a hint that asks for details of each trace. Nothing can be
-     * appended to the resulting query.
+     * Returns this selection with the query hint that adds each trace's outcome and errors to the
+     * search result. Nothing can be appended to the resulting query.
      */
     public Selection with(DetailsHint details) {
         return withQuery(query + " with (" + details.text() + ")");
@@ -174,16 +174,16 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /**
-     * Returns whether the query matches a split trace exactly if it matches one of its fragments,
-     * so that they need not be joined to test it.
+     * Returns whether the query can be tested on each block by itself: it matches a trace that is
+     * stored in several blocks exactly if it matches the trace's spans in one of them.
      */
     public boolean isDecidedByFragments() {
         return SpanRelations.isDecidedByParts(TraceQl.parseAndValidate(query));
     }
 
     /**
-     * Returns one or more queries that serve as necessary conditions: each matches some fragment of
-     * every selected trace.
+     * Returns one or more simpler queries that can be tested on each block by itself. For every
+     * trace that this selection's query matches, each of them matches in some block.
      */
     public List<String> ofFragments() {
         List<Pipeline> filters = SpanRelations.partFilters(TraceQl.parseAndValidate(query));
@@ -191,8 +191,8 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /**
-     * Returns a condition for skipping blocks: every selected trace has a fragment in a block that
-     * meets it.
+     * Returns a condition for skipping blocks: every trace that the query matches has spans in a
+     * block that meets it.
      */
     public Condition ofSomeFragment() {
         String filter = isDecidedByFragments() ? query : ofFragments().getFirst();
@@ -207,7 +207,8 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /**
-     * Returns a plan to count the given kinds in this time range, in steps of {@code stepSeconds}.
+     * Returns a plan to count traces, requests, errors or spans in this time range, in steps of
+     * {@code stepSeconds}.
      */
     public CountPlan plan(long stepSeconds, Stratum.Kind... kinds) {
         return new CountPlan(startSeconds, endSeconds, stepSeconds, Set.of(kinds));

@@ -13,8 +13,8 @@ import java.util.List;
  *
  * @param weight how many requests the trace represents, including stored ones that were not drawn
  *     and ones that sampling dropped before storage
- * @param key the hash of the trace's id and tenant, which identifies it in queries on index rows
- * @param sources the keys of the sources (blocks, segments or partitions) that hold its fragments
+ * @param key the hash of the trace's id and tenant, which identifies it in a {@code RowsQuery}
+ * @param sources the keys of the sources (blocks, segments or partitions) that hold its spans
  */
 public record WeightedTrace(TraceMatch trace, double weight, long key, List<Object> sources) {
     /** Returns the trace id. */
@@ -27,14 +27,17 @@ public record WeightedTrace(TraceMatch trace, double weight, long key, List<Obje
         return trace.details();
     }
 
-    /** Returns the entries of the trace's call tree, with parents before their children. */
+    /**
+     * Returns the nodes of the trace's call tree, parents first. Each sums up the spans of one
+     * operation at one path from the root.
+     */
     public List<TraceCall> calls() {
         return details().calls();
     }
 
     /**
-     * Returns how many stored traces this trace represents, not counting those that were dropped
-     * before storage.
+     * Returns how many stored traces this sampled trace stands for. Unlike {@link #weight}, it
+     * leaves out those that sampling dropped before storage.
      */
     public double stored() {
         return weight / details().adjustedCount();

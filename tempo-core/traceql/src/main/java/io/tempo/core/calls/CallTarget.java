@@ -25,7 +25,7 @@ public record CallTarget(Kind kind, String name, String rpcService) {
         DATABASE,
         EXTERNAL;
 
-        /** The kind as queries and answers spell it, such as {@code database}. */
+        /** The kind as queries and API responses spell it, such as {@code database}. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }

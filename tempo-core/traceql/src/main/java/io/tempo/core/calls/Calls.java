@@ -34,7 +34,10 @@ public final class Calls {
     /** The TraceQL condition for the spans that stand for calls. */
     public static final String CONDITION = "span:callTarget != \"\"";
 
-    /** The columns that are usually read, in addition to those that tell each span's parent. */
+    /**
+     * The columns that finding the calls usually needs, in addition to those that tell each span's
+     * parent.
+     */
     public static final List<TableColumn> COLUMNS =
             Stream.of(
                             List.of(NumberField.SPAN_KIND, StringField.SPAN_OUTCOME),
@@ -60,7 +63,7 @@ public final class Calls {
     private final StringColumn targets;
     private final StringColumn outcomes;
 
-    /** The calls of a table. */
+    /** Returns the calls among a table's spans. The result is cached with the table. */
     public static Calls of(TraceTable table) {
         return table.derived(Calls.class, () -> new Calls(table));
     }

@@ -18,10 +18,13 @@ final class TargetReader {
 
     private final NameList names = new NameList();
 
-    /** The id for an answered call whose caller names no target. */
+    /**
+     * The id of the target for a call that a service's span answers, but whose caller names no
+     * address.
+     */
     final int someService = names.idOf(new CallTarget(CallTarget.Kind.SERVICE, "", "").text());
 
-    /** The id for a call that no span answers and whose caller names no target. */
+    /** The id of the target for a call that no span answers, and whose caller names no address. */
     final int unknown = names.idOf(new CallTarget(CallTarget.Kind.EXTERNAL, "", "").text());
 
     private final IntBinaryOperator services = targetsOf(CallTarget.Kind.SERVICE);

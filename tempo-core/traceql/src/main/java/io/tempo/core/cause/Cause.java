@@ -41,8 +41,8 @@ final class Cause {
     private static final long ROUNDING_NANOS = 1_000_000;
 
     /**
-     * Work that ends within this last fraction (1/n) of a call that timed out is taken to have
-     * ended because of the deadline.
+     * A span that ends within the last 1/20 of a call that timed out is taken to have ended because
+     * of the deadline. This constant is the divisor.
      */
     private static final int DEADLINE_PART = 20;
 
@@ -51,7 +51,7 @@ final class Cause {
     private final Set<Integer> origins = new LinkedHashSet<>();
     private final Set<Integer> uncertain = new HashSet<>();
 
-    /** For each origin that timed out, the span that it waited for. */
+    /** Maps each span that timed out to the span below it that it was waiting for. */
     private final Map<Integer, Integer> awaited = new HashMap<>();
 
     private Outcome outcome = Outcome.NO_ERRORS;
@@ -99,41 +99,47 @@ final class Cause {
         return outcome;
     }
 
-    /** Which kind of span the error of the cause reached, so that the request failed. */
+    /**
+     * Whether the error that failed the request reached the top of the trace, a consumer span, or
+     * neither.
+     */
     Verdict.Reach reach() {
         return reach;
     }
 
     /**
-     * The span that is the cause; {@link SpanTree#NONE} unless the request failed, was refused or
-     * was cancelled.
+     * The span in which the decisive error began; {@link SpanTree#NONE} unless the request failed,
+     * was refused or was cancelled.
      */
     int span() {
         return cause;
     }
 
     /**
-     * All origins. Apart from the cause, the spans come earliest first, followed by the rows of
-     * logged exceptions.
+     * All spans in which an error began, rather than being passed on from a child. Apart from the
+     * cause, they come earliest first, followed by the exceptions from log records.
      */
     Set<Integer> origins() {
         return origins;
     }
 
-    /** Whether the trace leaves open if an origin made the request fail. */
+    /** Whether the trace leaves open if the error that began in a span made the request fail. */
     boolean isUncertain(int origin) {
         return uncertain.contains(origin);
     }
 
     /**
-     * The span that was still running when an origin gave up waiting; {@link SpanTree#NONE} if
-     * there is none.
+     * The span that was still running when the span {@code origin} above it gave up waiting; {@link
+     * SpanTree#NONE} if there is none.
      */
     int awaitedBy(int origin) {
         return awaited.getOrDefault(origin, NONE);
     }
 
-    /** The errors of the spans that passed on the error of an origin, the nearest first. */
+    /**
+     * The errors of the ancestors that passed on the error which began in the span {@code origin},
+     * the nearest first.
+     */
     List<SpanError> above(int origin) {
         List<SpanError> errors = new ArrayList<>();
         int span = tree.parent(origin);
@@ -170,9 +176,10 @@ final class Cause {
     }
 
     /**
-     * Judges a failure below a span that answered with success. A successful response proves that a
-     * failed call was handled. It proves nothing if the error also left an operation of the service
-     * itself, or if errors travel in the response's body, as in GraphQL.
+     * Sets the request's outcome for a failure below a span that answered with success. A
+     * successful response proves that a failed call was handled. It proves nothing if the error
+     * also left an operation of the service itself, or if errors travel in the response's body, as
+     * in GraphQL.
      */
     private void judgeSuccess(int responder, Failure failure) {
         Failure top = failure;
@@ -206,8 +213,8 @@ final class Cause {
     }
 
     /**
-     * Judges the errors of consumers, and of work that began after the root ended. The root's
-     * response says nothing about either.
+     * Sets the request's outcome from the errors of consumers, and of work that began after the
+     * root ended. The root's response says nothing about either.
      */
     private void judgeLaterWork() {
         int root = tree.roots()[0];
@@ -286,10 +293,10 @@ final class Cause {
     }
 
     /**
-     * Whether the only evidence for a failure, down to its origin, is events of spans without an
-     * error status. By OpenTelemetry's specification such a span has no error, and its events may
-     * be about something that it recovered from. An event such as "job failed" does not count as
-     * weak evidence, because some workers report a failure only in this way.
+     * Whether the only evidence for a failure, down to the span in which it began, is events of
+     * spans without an error status. By OpenTelemetry's specification such a span has no error, and
+     * its events may be about something that it recovered from. An event such as "job failed" does
+     * not count as weak evidence, because some workers report a failure only in this way.
      */
     private boolean restsOnEvents(Failure entry) {
         for (Failure step = entry; ; step = step.suspects().getFirst()) {
@@ -313,9 +320,9 @@ final class Cause {
     }
 
     /**
-     * Classifies the calls that failed beside the blamed one and were not handled. A call that was
-     * cancelled or repeats the blamed error is a consequence, and so no origin. Any other is marked
-     * as uncertain.
+     * Classifies the unhandled failures of the siblings of the spans that lead to the cause. One
+     * that was cancelled, or repeats its sibling's error, is a consequence and is removed from
+     * {@link #origins}. Any other is marked as a possible cause.
      */
     private void judgeOtherSuspects(Failure entry) {
         for (Failure step = entry; !step.suspects().isEmpty(); step = step.suspects().getFirst()) {
@@ -331,11 +338,12 @@ final class Cause {
     }
 
     /**
-     * Finds the origins that gave up waiting, and the span that each waited for. Errors of the work
-     * that such a time-out abandoned are its consequences, and are removed from the origins.
+     * Finds the failed spans that gave up waiting, and the span that each waited for. Errors in the
+     * work that such a time-out abandoned are its consequences, and are removed from {@link
+     * #origins}.
      */
     private void findTimeouts() {
-        // Time-outs within others are skipped, so that each span is examined once.
+        // Skip a time-out that lies below another one, so that each span is examined once.
         Set<Integer> examined = new HashSet<>();
         for (int origin : tree.downFrom(tree.roots())) {
             if (!origins.contains(origin) || examined.contains(origin)) {
@@ -377,8 +385,8 @@ final class Cause {
     }
 
     /**
-     * The spans below an origin that were still running shortly before the origin ended, or were
-     * cancelled. Consumers and the spans below them do not count.
+     * The spans below the failed span {@code origin} that were still running shortly before it
+     * ended, or were cancelled. Consumers and the spans below them do not count.
      */
     private Set<Integer> runningAtEndOf(int origin, long slackNanos) {
         Set<Integer> running = new LinkedHashSet<>();

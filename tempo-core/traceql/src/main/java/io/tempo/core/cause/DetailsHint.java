@@ -12,10 +12,14 @@ import java.util.Optional;
  * earlier releases ignore it.
  */
 public enum DetailsHint {
-    /** The details for clients: the cause, the other errors and the root's status code. */
+    /**
+     * Asks for what clients show: the error that failed the request, the other errors and the
+     * root's status code.
+     */
     CAUSE(new Static.BooleanValue(true)),
     /**
-     * The details for groups of errors: more errors of a trace, each with a filter that finds it.
+     * Asks for what is needed to group errors: up to 50 errors of a trace besides its cause, each
+     * with a TraceQL filter that finds it.
      */
     ERRORS(new Static.StringValue("errors"));
 
@@ -27,7 +31,10 @@ public enum DetailsHint {
         this.value = value.text();
     }
 
-    /** The details that a query asks for. */
+    /**
+     * The value of a query's hint {@code with (details=...)}; empty if the hint is missing or has
+     * an unknown value.
+     */
     public static Optional<DetailsHint> of(Query query) {
         String given = query.hints().find(NAME).map(Static::text).orElse("");
         for (DetailsHint hint : values()) {
@@ -42,7 +49,10 @@ public enum DetailsHint {
         return of(query).isPresent();
     }
 
-    /** The query with {@link #CAUSE}; one that does not parse is returned unchanged. */
+    /**
+     * Adds the hint {@code details=true} to a query. A query that does not parse is returned
+     * unchanged.
+     */
     public static String addedTo(String query) {
         return TraceQl.withHint(query, CAUSE.text());
     }

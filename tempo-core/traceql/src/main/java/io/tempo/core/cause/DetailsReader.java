@@ -21,8 +21,8 @@ import java.util.function.UnaryOperator;
 public final class DetailsReader {
 
     /**
-     * The columns to read first. The lists of attribute keys tell which further columns have
-     * outcomes and texts.
+     * The columns to read first. Among them are the lists of attribute keys, which tell which
+     * further columns hold status codes and error texts.
      */
     public static final List<TableColumn> COLUMNS =
             List.of(
@@ -44,8 +44,8 @@ public final class DetailsReader {
     private final SpanTexts texts;
 
     /**
-     * Turns a service's full name into the name in the details. Clients get short names, which
-     * depend on the other services of the trace that is being read.
+     * Turns a service's {@code namespace/name} into the name that is returned. Clients get the
+     * namespace only if two services of the current trace share a name.
      */
     private UnaryOperator<String> shown = UnaryOperator.identity();
 
@@ -55,7 +55,7 @@ public final class DetailsReader {
         this.texts = new SpanTexts(table);
     }
 
-    /** The details of a trace, by its position in the table. */
+    /** Finds the outcome and the errors of a trace, given by its position in the table. */
     public TraceDetails read(int trace) {
 
         texts.readAhead();
@@ -98,8 +98,7 @@ public final class DetailsReader {
     }
 
     /**
-     * The details of a trace that is empty, or has only logged exceptions whose spans have not
-     * arrived.
+     * Describes a trace that is empty, or has only logged exceptions whose spans have not arrived.
      */
     private TraceDetails withoutSpans(int trace) {
         int first = table.traceSpanStart()[trace];
@@ -140,7 +139,7 @@ public final class DetailsReader {
         return texts;
     }
 
-    /** Describes the error that began in a span, as a message of the API. */
+    /** Describes the error that began in a span, as a protobuf message of the API. */
     TraceCause describe(SpanTree tree, Cause cause, int span, boolean withChain) {
         SpanError own = SpanError.of(tree, texts, span);
         TraceCause.Builder error = own.toProto(hint == DetailsHint.ERRORS);

@@ -10,16 +10,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Collects the evidence for a cause: the error texts of the failed spans from the top of the trace
- * down to the cause.
+ * Collects the evidence for the cause of a failed request: the error texts of the failed spans from
+ * the top of the trace down to the cause.
  */
 final class ErrorChain {
 
     private static final int MAX_LENGTH = 10;
 
     /**
-     * A message up to this length that contains an error's code is taken to only put the code into
-     * words, and so is no reason for it.
+     * A message that contains an error's code and has at most this many characters is taken to only
+     * restate the code, and not to explain it.
      */
     private static final int SHORT_MESSAGE = 50;
 

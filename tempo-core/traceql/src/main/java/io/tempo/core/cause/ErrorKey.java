@@ -12,8 +12,8 @@ import java.nio.charset.StandardCharsets;
  * The fields by which errors are grouped: errors with equal keys count as the same error.
  *
  * @param service the full name, as {@link io.tempo.core.names.Services} has it
- * @param message the masked message; "" if the span has only a code, or is a time-out, whose
- *     wording depends on whether the caller or the callee noticed it first
+ * @param message the message with placeholders for ids and numbers; "" if the span has only a code,
+ *     or is a time-out, whose wording depends on whether the caller or the callee noticed it first
  */
 public record ErrorKey(
         String service,
@@ -33,13 +33,17 @@ public record ErrorKey(
     public static final ErrorKey WITHOUT_ROUTE =
             new ErrorKey("", "", "", "", "", "Requests without a route");
 
-    /** The key of an error that was read for {@link DetailsHint#ERRORS}. */
+    /**
+     * The key of an error from a search with {@link DetailsHint#ERRORS}, whose message is still as
+     * it was sent.
+     */
     public static ErrorKey of(TraceCause error) {
         return ofMasked(masked(error).build());
     }
 
     /**
-     * Returns a copy of an error with its message masked, and without its span id and its times.
+     * Returns a copy of an error with placeholders for the ids and numbers in its message, and
+     * without its span id and its times.
      */
     static TraceCause.Builder masked(TraceCause error) {
         return error.toBuilder()
@@ -52,7 +56,10 @@ public record ErrorKey(
                 .clearEndTimeUnixNano();
     }
 
-    /** The key of an error whose message is masked already, as in a {@link Verdict.Origin}. */
+    /**
+     * The key of an error whose message already has placeholders for ids and numbers, as in a
+     * {@link Verdict.Origin}.
+     */
     public static ErrorKey ofMasked(TraceCause error) {
         if (error.getLacksRoute()) {
             return WITHOUT_ROUTE;

@@ -66,13 +66,14 @@ final class ErrorPropagation {
     private final Map<Integer, Failure> failures = new HashMap<>();
 
     /**
-     * For spans that report neither success nor failure, the last error after which they went on.
+     * Maps a span that reports neither success nor failure to the last error below it after which
+     * it continued its work.
      */
     private final Map<Integer, Failure> passedOver = new HashMap<>();
 
     /**
-     * The origins whose errors do not {@linkplain #fits fit} the error of a span above them, but
-     * may still have caused it.
+     * The spans in which an error began that does not {@linkplain #fits match} the error of a span
+     * above them, but may still have caused it.
      */
     private final Set<Integer> doubtful = new HashSet<>();
 
@@ -87,9 +88,9 @@ final class ErrorPropagation {
      *
      * @param error the error of the nearest failed span, from this span down
      * @param origin the error of the span in which the failure began
-     * @param suspects the failures of children that were not handled, the blamed one first; empty
-     *     in the origin
-     * @param uncertain whether a step from the origin up to this span is a guess
+     * @param suspects the failures of children that were not handled, the most likely cause first;
+     *     empty if the failure began in this span
+     * @param uncertain whether it is only a guess that some span on the way up passed the error on
      */
     record Failure(
             int span,
@@ -117,7 +118,7 @@ final class ErrorPropagation {
         }
     }
 
-    /** Whether an error began in a span. */
+    /** Whether an error began in a span, rather than being passed on from a child. */
     boolean isOrigin(int span) {
         return failures.containsKey(span) && failures.get(span).suspects().isEmpty();
     }
@@ -160,7 +161,10 @@ final class ErrorPropagation {
                 || (!texts.messageId(consumer).isEmpty() && tree.beganAfter(last, consumer));
     }
 
-    /** Whether a span went on after an error, and reports neither success nor failure. */
+    /**
+     * Whether a span continued its work after an error below it, and reports neither success nor
+     * failure.
+     */
     boolean passedOver(int span) {
         return passedOver.containsKey(span);
     }
@@ -170,7 +174,10 @@ final class ErrorPropagation {
         return Arrays.stream(tree.children(span)).filter(calling::contains).toArray();
     }
 
-    /** The failures of children after which a span made no call that succeeded. */
+    /**
+     * The failures among a span's children that were followed neither by a successful retry nor by
+     * another successful call.
+     */
     List<Failure> notRecovered(int span) {
         int lastCall = lastCall(span, child -> !failures.containsKey(child));
         return notRetried(tree.children(span)).stream()
@@ -249,9 +256,10 @@ final class ErrorPropagation {
 
     /**
      * Whether the error of a child can explain a span's own error text. Exceptions often wrap
-     * others in new words, so a different text fits by default. A "not found" does not, since
-     * callers expect it. If a parallel call succeeded, the error does not fit if it is a refusal,
-     * if the span's own error is a bug, or if the span went on waiting for the parallel call.
+     * others in new words, so a different text is accepted by default. A "not found" is not, since
+     * callers expect it. If a parallel call succeeded, the error is also rejected if it is a
+     * refusal such as HTTP 4xx, if the span's own error is a bug, or if the span went on waiting
+     * for the parallel call.
      */
     private boolean fits(Failure child, SpanError own) {
         if (repeats(own, child) || (own.isTimeout() && !child.error().isRefusal())) {
@@ -413,18 +421,18 @@ final class ErrorPropagation {
     }
 
     /**
-     * The failures of some siblings, without those whose call succeeded later. The most likely
-     * cause comes first. In this order, it is a failure that is no cancellation, is no refusal, is
-     * admitted by its span, and ended last. If another failure {@linkplain #broughtDown brought
-     * that one down}, the other comes first instead.
+     * The failures among sibling spans, without those whose call was retried with success. The most
+     * likely cause comes first: cancellations rank last, refusals before them, then spans that pass
+     * an error on without reporting it, and ties go to the one that ended last. If a parallel
+     * failure {@linkplain #broughtDown explains} the first, it comes first instead.
      */
     List<Failure> notRetried(int[] siblings) {
         List<Failure> failed = new ArrayList<>();
         if (Arrays.stream(siblings).noneMatch(failures::containsKey)) {
             return failed;
         }
-        // Describing a call is costly, and only one with the name of a failed call can be its
-        // retry.
+        // Reading a call's attributes is costly, and only a call with the name of a failed one can
+        // be its retry.
         Set<String> failedNames = new HashSet<>();
         for (int span : siblings) {
             if (failures.containsKey(span)) {
@@ -521,8 +529,8 @@ final class ErrorPropagation {
 
     /**
      * Whether a successful span is a retry of a failed sibling with the same name. Different
-     * middleware often has the same name, so if the earlier span admits no failure, the later one
-     * counts only if it makes a call.
+     * middleware often has the same name, so if the earlier span reports no failure itself, the
+     * later one counts only if it makes a call.
      */
     private boolean isRetry(int success, int failure) {
         return tree.beganAfter(success, failure)

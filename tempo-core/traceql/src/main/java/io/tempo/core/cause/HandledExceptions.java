@@ -16,8 +16,9 @@ final class HandledExceptions {
     private HandledExceptions() {}
 
     /**
-     * The rows of the handled exceptions, each distinct exception once. An exception that repeats
-     * the error of a failed span is left out, since applications log what they catch from a call.
+     * The table rows of the exceptions that were logged in spans which did not fail, each distinct
+     * exception once. An exception that repeats the error of a failed span is left out, since
+     * applications log what they catch from a call.
      */
     static List<Integer> of(SpanTree tree, SpanTexts texts) {
         List<Integer> logged =

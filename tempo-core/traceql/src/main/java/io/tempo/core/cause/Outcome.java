@@ -7,9 +7,12 @@ import java.util.Locale;
 public enum Outcome {
     /** The outcome of every span is ok. */
     NO_ERRORS,
-    /** The request failed. It has a cause. */
+    /** The request failed, and {@link Cause} names the span that made it fail. */
     FAILED,
-    /** The request was answered with HTTP 4xx or a gRPC code of that meaning. It has a cause. */
+    /**
+     * The request was answered with HTTP 4xx or a gRPC code of that meaning. {@link Cause} names
+     * the span in which the refusal began.
+     */
     REFUSED,
     /** The caller stopped waiting. The cause is the span at which the work was broken off. */
     CANCELLED,
@@ -17,10 +20,13 @@ public enum Outcome {
     HANDLED,
     /** The trace does not say whether its errors did harm. */
     UNDECIDED,
-    /** The trace has errors, but is no request; see {@link Background}. It may have a cause. */
+    /**
+     * The trace has errors, but is no request; an example is a worker's failed poll. See {@link
+     * Background}.
+     */
     BACKGROUND;
 
-    /** The outcome as answers spell it, such as {@code failed}; "" for {@link #NO_ERRORS}. */
+    /** The outcome as API responses spell it, such as {@code failed}; "" for {@link #NO_ERRORS}. */
     public String word() {
         return this == NO_ERRORS ? "" : name().toLowerCase(Locale.ROOT);
     }

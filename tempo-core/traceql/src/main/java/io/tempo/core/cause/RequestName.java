@@ -15,8 +15,8 @@ final class RequestName {
     private RequestName() {}
 
     /**
-     * The first span with a route or an operation to which a root that is named only by its HTTP
-     * method hands all its work; {@link SpanTree#NONE} if there is none.
+     * If the root is named only by its HTTP method, follows its only working child down to the
+     * first server or GraphQL span with a better name; {@link SpanTree#NONE} if there is none.
      */
     static int spanBelowRoot(SpanTree tree, SpanTexts texts) {
         int span = tree.roots()[0];

@@ -78,9 +78,9 @@ final class SpanError {
     }
 
     /**
-     * Reads the error of a row.
+     * Reads the error of a span, or an exception from a log record.
      *
-     * @param row a span, or an exception that was logged in a span
+     * @param row the position of either in the table
      */
     static SpanError of(SpanTree tree, SpanTexts texts, int row) {
         boolean isLogged = tree.isLogged(row);
@@ -101,7 +101,7 @@ final class SpanError {
         return error;
     }
 
-    /** Reads the type and the message from the last exception event of a row that has either. */
+    /** Reads the type and the message from the last exception event of a span that has either. */
     private void readException(int row) {
         int first = texts.firstEvent(row);
         for (int event = texts.lastEvent(row); event >= first && !hasText(); event--) {
@@ -185,8 +185,8 @@ final class SpanError {
         // An exception without a type is not the original, but a summary by the instrumentation.
         boolean isSummary = !type.isPresent() && message.field().equals("event.exception.message");
         if (isLogged) {
-            // Keep the logged message: the filter of the error's group looks for it in the span
-            // that carries the exception.
+            // Keep the message of the log record, because the TraceQL filter for this error
+            // searches for it in the span that carries the logged exception.
             return;
         }
         if (!isInformative(message) || (isSummary && !otherStatusMessage().isEmpty())) {
@@ -239,7 +239,10 @@ final class SpanError {
         return hasException;
     }
 
-    /** Whether this error repeats or wraps another one. */
+    /**
+     * Whether this error's text contains another error's message or, if that has none, its type or
+     * code.
+     */
     boolean repeats(SpanError other) {
         String text = message.text();
         return other.message.isPresent()
@@ -325,7 +328,7 @@ final class SpanError {
     }
 
     /**
-     * Converts the error to a message of the API.
+     * Converts the error to a protobuf message of the API.
      *
      * @param withFilter whether the message includes the span's times and a TraceQL filter for such
      *     errors

@@ -44,7 +44,7 @@ final class SpanTexts {
 
     /**
      * The attribute keys that {@link #readAhead} fetches. A key that is missing here is still read,
-     * but costs another round of requests.
+     * but costs another round trip to object storage.
      */
     private static final Set<String> DESCRIBING_KEYS =
             Stream.of(
@@ -99,8 +99,8 @@ final class SpanTexts {
     private List<String> markKeys;
 
     /**
-     * For each list of alternative keys, the keys that the table has. Most are absent, and asking
-     * the table again for each span would be slow.
+     * For each list of spellings of an attribute key, those that the table has. Most are absent,
+     * and asking the table again for each span would be slow.
      */
     private final Map<List<String>, List<String>> presentKeys = new HashMap<>();
 
@@ -174,7 +174,7 @@ final class SpanTexts {
                         new Mention(text, words), _ -> words.matcher(text).find());
     }
 
-    /** The name of a span as it was sent, without masks. */
+    /** The name of a span as it was sent, with any ids and numbers in it. */
     String name(int span) {
         StringColumn column = table.strings(StringField.SPAN_NAME);
         if (names == null) {
@@ -290,7 +290,8 @@ final class SpanTexts {
     }
 
     /**
-     * Whether a span is an operation whose errors are sent in the body of a successful response.
+     * Whether a span is an operation, as in GraphQL, whose errors are sent in the body of a
+     * successful response.
      */
     boolean answersInBody(int span) {
         return ofSpan(span, Conventions.BODY_OPERATION).isPresent();

@@ -237,7 +237,9 @@ final class SpanTree {
         return roots;
     }
 
-    /** Whether the first root was sent without a parent. */
+    /**
+     * Whether the first of {@link #roots} is a real root, and not a span whose parent is missing.
+     */
     boolean hasRoot() {
         return parentIds[roots[0]] == 0;
     }
@@ -263,7 +265,7 @@ final class SpanTree {
         return starts[span];
     }
 
-    /** Nanoseconds; 0 for a span that ends before it starts. */
+    /** The duration of a span in nanoseconds; 0 if it ends before it starts. */
     long duration(int span) {
         return Math.max(0, durations[span]);
     }

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  *
  * @param request what describes the request beyond the service and the name of its root
  * @param cause why the request failed or was refused, by the rule of {@link Cause}
- * @param otherErrors the first of the other errors, each at the span in which it began; equal
- *     errors are listed once
+ * @param otherErrors up to 10 other errors (50 for {@link DetailsHint#ERRORS}), each at the span in
+ *     which it began; equal errors are listed once
  * @param otherErrorCount the number of all other errors
  * @param rootStatusCode the HTTP status of the root, or else of the top span; 0 if it has none
  * @param calls the {@link FailedOperations} for {@link DetailsHint#ERRORS}, or the call tree of a
@@ -41,7 +41,7 @@ public record TraceDetails(
                     0,
                     List.of());
 
-    /** The most entries of {@link #calls}. */
+    /** The most elements in {@link #calls}, each of which sums up the spans of one operation. */
     public static final int MAX_CALLS = 500;
 
     private static final int ERROR_BYTES = 300;
@@ -52,12 +52,12 @@ public record TraceDetails(
      */
     private static final int CALL_BYTES = 200;
 
-    /** The details of a trace, by its position in a table. */
+    /** Finds the outcome and the errors of a trace, given by its position in a table. */
     public static TraceDetails of(TraceTable table, int trace, DetailsHint hint) {
         return new DetailsReader(table, hint).read(trace);
     }
 
-    /** The details in the answer of a querier. */
+    /** Reads the outcome, the errors and the calls from a trace in a querier's search response. */
     public static TraceDetails fromProto(TraceSearchMetadata trace) {
         return new TraceDetails(
                 Outcome.of(trace.getOutcome(), trace.hasCause(), trace.getOtherErrorCount() > 0),
@@ -79,12 +79,12 @@ public record TraceDetails(
         return Math.max(1, request.getAdjustedCount());
     }
 
-    /** A message with only the fields of the details. */
+    /** Returns a search result for a trace in which only the fields of this record are set. */
     public TraceSearchMetadata toProto() {
         return addTo(TraceSearchMetadata.newBuilder()).build();
     }
 
-    /** Sets the fields of the details. */
+    /** Copies the fields of this record into a search result for a trace. */
     public TraceSearchMetadata.Builder addTo(TraceSearchMetadata.Builder trace) {
         cause.ifPresent(trace::setCause);
         if (!request.equals(NONE.request)) {
@@ -98,8 +98,8 @@ public record TraceDetails(
     }
 
     /**
-     * Chooses between the details of two fragments of one trace: these, unless the other fragment
-     * has more to say, such as a cause.
+     * Chooses between the results for two parts of one trace that lie in different blocks: this
+     * one, unless the other has more to say, such as the cause of a failure.
      */
     public TraceDetails or(TraceDetails other) {
         boolean saysLittle =

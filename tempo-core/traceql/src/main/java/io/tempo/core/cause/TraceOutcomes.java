@@ -38,8 +38,8 @@ public final class TraceOutcomes {
     private TraceOutcomes() {}
 
     /**
-     * Caches the outcome of each trace in a table, so that {@link #of} need not compute what the
-     * caller has already found.
+     * Caches the outcomes of a table's traces with the table, so that {@link #of} need not compute
+     * what the caller has already found.
      */
     public static void offer(TraceTable table, Outcome[] outcomes) {
         table.derived(

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What became of the errors below a root, or below the spans that share one missing parent. A
- * fragment of a split trace can have several verdicts, which can be combined with the verdicts of
- * the trace's other fragments. Spans are named by their position within their trace.
+ * What became of the errors below a root, or below the spans that share one missing parent. If a
+ * trace is stored in several blocks, each block can have several verdicts for it, which a query
+ * then combines. Spans are named by their position within their trace.
  *
  * @param tops the root, or the spans whose parent is missing
  * @param outcome the outcome if these spans were a whole request
@@ -16,26 +16,41 @@ import java.util.Set;
  * @param origins the spans in which errors began; the cause is the first, if there is one
  */
 public record Verdict(List<Integer> tops, Outcome outcome, Reach reach, List<Origin> origins) {
-    /** Which kind of span the error of a cause reached. The order is part of the stored format. */
+    /**
+     * How far up the error that failed a request was passed. The order is part of the stored
+     * format.
+     */
     public enum Reach {
-        /** A top span admits the failure, and hands it to its parent. */
+        /**
+         * The root reports the failure, or a span whose parent is missing does and so passes it on
+         * to that parent.
+         */
         TOP,
         /**
-         * A consumer admits the failure, which fails the request whatever the consumer's parent
-         * reports.
+         * A consumer span reports the failure, which fails the request whatever the consumer's
+         * parent reports.
          */
         CONSUMER,
-        /** There is no cause, or no span admits its error. */
+        /**
+         * The request did not fail, or neither a topmost span nor a consumer span reports the
+         * failure.
+         */
         OTHER
     }
 
-    /** What is known of an error. The order is part of the stored format. */
+    /**
+     * A yes-or-no property of an error, or of the span in which it began. The order is part of the
+     * stored format.
+     */
     public enum Trait {
         /** The error made the request fail. */
         CAUSE,
         /** The trace leaves open whether the error made the request fail. */
         UNCERTAIN,
-        /** The span is a call, and has no span below it. */
+        /**
+         * The span is a client or producer span without children, so the callee's span may be
+         * missing.
+         */
         LACKS_CALLEE,
         /** The error's text or code says that time ran out. */
         TIMEOUT,
@@ -52,8 +67,9 @@ public record Verdict(List<Integer> tops, Outcome outcome, Reach reach, List<Ori
     /**
      * An error, at the span in which it began.
      *
-     * @param type what the error shares with the others of its group: a masked message, and as its
-     *     chain the calls that passed it on, but no span id or times
+     * @param type the error without what differs between its occurrences: it has no span id or
+     *     times, and placeholders for the ids and numbers in its message. Its chain lists the calls
+     *     that passed it on
      * @param message the message as it was sent
      */
     public record Origin(int span, TraceCause type, String message, Set<Trait> traits) {}

@@ -16,13 +16,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Computes the {@link Verdict}s of the traces of one table, which may hold only a fragment of each.
- * Not thread-safe.
+ * Computes the {@link Verdict}s of the traces of one table, which may hold only some spans of each
+ * trace. Not thread-safe.
  */
 public final class Verdicts {
     /**
-     * The most origins in one verdict. In a trace with more errors, the further ones are taken to
-     * be repetitions.
+     * The most errors that one {@link Verdict} lists. Further errors of the trace are taken to be
+     * repetitions.
      */
     private static final int MAX_ORIGINS = 200;
 
@@ -34,14 +34,14 @@ public final class Verdicts {
     private final SpanTexts texts;
 
     /**
-     * The cached types of errors, because describing a chain of calls is costly and an outage
-     * repeats the same chains.
+     * Caches the {@link Verdict.Origin#type} of errors, because describing the calls that passed an
+     * error on is costly, and an outage repeats the same ones.
      */
     private final Map<List<Object>, TraceCause> types = new HashMap<>();
 
     /**
-     * Prepares to judge the traces of a table. Texts are read only for the traces that are asked
-     * about.
+     * Prepares to find the outcomes of a table's traces. Error texts are read only for the traces
+     * that are asked about.
      */
     public Verdicts(TraceTable table) {
         this.table = table;
@@ -50,8 +50,9 @@ public final class Verdicts {
     }
 
     /**
-     * The verdicts of a trace, by its position in the table. Subtrees without errors get no
-     * verdict.
+     * Returns a {@link Verdict} for the root of a trace, and one for each set of siblings whose
+     * parent is missing, unless they have no error at or below them. The trace is given by its
+     * position in the table.
      */
     public List<Verdict> of(int trace) {
         texts.readAhead();
@@ -100,7 +101,7 @@ public final class Verdicts {
         return origins;
     }
 
-    /** The outcome of a trace, assuming that it has no other fragment. */
+    /** The outcome of a trace, assuming that all its spans are in this table. */
     public Outcome outcomeOf(int trace) {
         return new Cause(new SpanTree(table, trace), texts).outcome();
     }

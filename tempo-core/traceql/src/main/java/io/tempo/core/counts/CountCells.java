@@ -18,24 +18,25 @@ public final class CountCells {
     private static final int READ_AT_ONCE = 1 << 13;
 
     /**
-     * Each entry packs a step, a bin and a count into one long, so that a plain sort brings equal
-     * cells together.
+     * Each long packs a time step, a duration bin and a count, so that a plain sort brings the
+     * counts of the same step and bin together.
      */
     private long[] entries = new long[4];
 
     private int size;
 
     /**
-     * A cache from the hash of a cell to the index of its latest entry, which avoids most sorting.
-     * Null until the entries have been compacted several times.
+     * Maps the hash of a time step and duration bin to the index in {@link #entries} that last
+     * counted them, so that a count can be added in place. Null until {@link #add} has found the
+     * array full {@link #COMPACTIONS_BEFORE_CACHE} times.
      */
     private int[] recent;
 
     private int compactions;
 
     /**
-     * Receives the count of a cell. The same cell may be visited several times, and its counts add
-     * up.
+     * Receives a count for a time step and duration bin. The same step and bin may be visited
+     * several times, and their counts add up.
      */
     public interface Visitor {
         void accept(long step, int bin, long count);
@@ -94,7 +95,9 @@ public final class CountCells {
         }
     }
 
-    /** Sorts the entries, and merges those of the same cell. */
+    /**
+     * Sorts the counts by time step and duration bin, and merges those with the same step and bin.
+     */
     void compact() {
         int all = size;
         Arrays.sort(entries, 0, all);
@@ -104,7 +107,10 @@ public final class CountCells {
         }
     }
 
-    /** Visits all cells. They are in ascending order only after {@link #compact}. */
+    /**
+     * Visits all counts. They are ordered by time step and duration bin only after {@link
+     * #compact}.
+     */
     public void forEach(Visitor visitor) {
         for (int i = 0; i < size; i++) {
             long cell = entries[i] >> COUNT_BITS;
@@ -135,7 +141,7 @@ public final class CountCells {
         int all = in.readUInt32();
         while (size < all) {
             if (size == entries.length) {
-                // Grow in steps up to the exact size. Cached cells then waste no space, and a
+                // Grow in steps up to the exact size. A cached table then wastes no space, and a
                 // corrupt size cannot cause a huge allocation.
                 entries = Arrays.copyOf(entries, Math.min(all, Math.max(READ_AT_ONCE, 2 * size)));
             }

@@ -6,8 +6,8 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Defines what a {@link CountTable} counts: the time range, the length of its steps, and the kinds
- * of things.
+ * Defines what a {@link CountTable} counts: the time range, the length of its steps, and whether it
+ * counts traces, requests, errors or spans.
  *
  * @param startSecond the first second that is counted, in Unix time
  * @param endSecond the last second that is counted. It belongs to the last step, even if it would
@@ -31,14 +31,17 @@ public record CountPlan(
     }
 
     /**
-     * Returns the plan for the counts that a block stores: all kinds, at all times, in steps of one
-     * second.
+     * Returns the plan for the counts that a block stores: traces, requests, errors and spans, at
+     * all times, in steps of one second.
      */
     public static CountPlan ofAllTimes() {
         return new CountPlan(0, MAX_SECOND, 1, EnumSet.allOf(Stratum.Kind.class));
     }
 
-    /** Returns a plan with the same time range and steps that counts other kinds. */
+    /**
+     * Returns a plan with the same time range and steps that counts other things, such as errors
+     * instead of requests.
+     */
     public CountPlan of(Stratum.Kind... others) {
         return new CountPlan(startSecond, endSecond, stepSeconds, Set.of(others));
     }
@@ -48,7 +51,7 @@ public record CountPlan(
         return Math.max(1, Math.ceilDiv(endSecond - startSecond, stepSeconds));
     }
 
-    /** Returns whether this plan counts the given kind. */
+    /** Returns whether this plan counts things of the given kind, such as requests or errors. */
     public boolean counts(Stratum.Kind kind) {
         return kinds.contains(kind);
     }

@@ -13,21 +13,21 @@ import java.util.Map;
 
 /**
  * Counts of traces, requests, errors or spans over time, with one {@link Tally} for each {@link
- * Stratum} (a group such as the failed spans of one operation). The table's size is bounded: once a
- * limit is reached, new strata are merged into coarser ones. Thread-safe only as long as nothing is
- * added.
+ * Stratum} (a group such as the failed spans of one operation). The table's size is bounded: beyond
+ * 5,000 groups of one kind, further operations are counted together. Thread-safe only as long as
+ * nothing is added.
  */
 public final class CountTable {
 
     /**
-     * Limits the messages of one error that are counted separately. Further messages probably
-     * contain a variable part that was not masked.
+     * The most messages of one error that are counted separately. Further messages probably contain
+     * a variable part, such as a name, that was not recognized.
      */
     private static final int MAX_MESSAGES = 64;
 
     /**
-     * Limits the strata of each kind. The limit is per kind, so that thousands of operations cannot
-     * crowd out an error.
+     * The most groups ({@link Stratum}) of each kind that are counted separately. The limit is per
+     * kind, so that thousands of operations cannot crowd out an error.
      */
     private static final int MAX_STRATA = 5_000;
 
@@ -43,22 +43,24 @@ public final class CountTable {
         this.plan = plan;
     }
 
-    /** Returns the time range, the steps and the kinds that this table counts. */
+    /** Returns what this table counts, in which time range and in which steps. */
     public CountPlan plan() {
         return plan;
     }
 
-    /** Returns the tally of each stratum. Each has a count of at least 1. */
+    /** Returns the counts of each group of traces, requests, errors or spans. No group is empty. */
     public Map<Stratum, Tally> tallies() {
         return Collections.unmodifiableMap(tallies);
     }
 
-    /** Returns the tallies of the strata of one kind. */
+    /** Returns the counts of the groups of one kind, such as those of errors. */
     public Map<Stratum, Tally> of(Stratum.Kind kind) {
         return Maps.filterKeys(tallies(), stratum -> stratum.kind() == kind);
     }
 
-    /** Returns the total count of one kind, without sampling weights. */
+    /**
+     * Returns the total count of one kind, such as requests, without scaling it up for sampling.
+     */
     public long count(Stratum.Kind kind) {
         return of(kind).values().stream().mapToLong(Tally::count).sum();
     }
@@ -79,8 +81,7 @@ public final class CountTable {
     }
 
     /**
-     * Adds the counts of another table, limited to the time range and the kinds of this table's
-     * plan.
+     * Adds the counts of another table, as far as this table's {@link CountPlan} covers them.
      *
      * @param other must have the same steps as this table, or steps of one second
      */
@@ -94,8 +95,8 @@ public final class CountTable {
     }
 
     /**
-     * Returns the tally for a stratum, and creates it if needed. Beyond the limits, this is the
-     * tally of a coarser stratum.
+     * Returns the counter for a group, and creates it if needed. Beyond 5,000 groups of a kind, or
+     * 64 messages of an error, this is a counter that several operations or messages share.
      */
     public Tally tally(Stratum stratum) {
         Tally known = tallies.get(stratum);
@@ -130,7 +131,7 @@ public final class CountTable {
         return bytes;
     }
 
-    /** Serializes this table with its plan, for storing or sending it. */
+    /** Serializes this table with its {@link CountPlan}, for storing or sending it. */
     public byte[] toBytes() {
         return CountTableCodec.encode(plan, tallies);
     }

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Encodes and decodes a {@link CountTable}. The format is the plan, followed by each stratum with
- * its tally.
+ * Encodes and decodes a {@link CountTable}. The format is its {@link CountPlan}, followed by each
+ * {@link Stratum} with its {@link Tally}.
  */
 final class CountTableCodec {
 

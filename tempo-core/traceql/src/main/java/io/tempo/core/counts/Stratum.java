@@ -29,7 +29,8 @@ public record Stratum(
         int variant,
         double adjustedCount) {
     /**
-     * The operation name under which strata are merged once a count table has reached its limit.
+     * The name under which further operations are counted together once a {@link CountTable} or a
+     * report has too many different ones.
      */
     public static final String OTHER_OPERATIONS = "(other operations)";
 
@@ -37,34 +38,43 @@ public record Stratum(
     public static final String DATABASES = "(databases)";
 
     /**
-     * The flag in {@code variant} for requests whose root is missing, so that their topmost span is
-     * counted instead.
+     * The flag in {@link #variant} for requests whose root is missing, so that their topmost span
+     * is counted instead.
      */
     public static final int ROOTLESS = 1;
 
-    /** The flag in {@code variant} for requests whose outcome is a guess. */
+    /**
+     * The flag in {@link #variant} for requests whose outcome is a guess, because their spans lie
+     * in several blocks and were not read together.
+     */
     public static final int UNSURE = 2;
 
-    /** What a stratum counts. The order of the constants is part of the stored format. */
+    /** What kind of thing is counted. The order of the constants is part of the stored format. */
     public enum Kind {
-        /** Traces. In the counts of a block, each fragment of a split trace counts as one. */
+        /**
+         * Traces. In the counts that blocks store, a trace counts once for each block that has
+         * spans of it.
+         */
         TRACE,
         /** Requests, by their duration and their outcome. */
         REQUEST,
-        /** Traces with an error, by the error's key. */
+        /** Traces with an error, by the error's {@link ErrorKey}. */
         ERROR,
         /** Roots, server spans and consumer spans, by operation and their own outcome. */
         ENTRY,
-        /** All other spans, by operation and their own outcome. */
+        /**
+         * Spans other than roots, server spans and consumer spans, by operation and their own
+         * outcome.
+         */
         INNER
     }
 
-    /** Returns a stratum of traces or of requests, which has no service and no operation. */
+    /** Returns a group of traces or of requests, which has no service and no operation. */
     public static Stratum of(Kind kind, Outcome outcome, int variant, double adjustedCount) {
         return new Stratum(kind, "", "", outcome, 0, 0, variant, adjustedCount);
     }
 
-    /** Returns the stratum of the traces that have an error, whatever their outcome. */
+    /** Returns the group of the traces that have the given error, whatever their outcome. */
     public static Stratum of(ErrorKey key) {
         return new Stratum(
                 Kind.ERROR,
@@ -86,8 +96,8 @@ public record Stratum(
     }
 
     Stratum withAnyOperation(String ofService) {
-        // Round the weight to four significant bits. A sampler may give each trace its own
-        // threshold, which would give each its own stratum.
+        // Round the sampling weight to four significant bits. A sampler may give each trace its own
+        // rate, and each trace would then be counted in a group of its own.
         double rounded =
                 Math.scalb(
                         Math.rint(Math.scalb(adjustedCount, 3 - Math.getExponent(adjustedCount))),

@@ -12,7 +12,7 @@ public final class Tally {
     private long firstSecond = Long.MAX_VALUE;
     private long lastSecond;
 
-    /** Returns the total count, without the sampling weight of the stratum. */
+    /** Returns the total count, without scaling it up for sampling. */
     public long count() {
         return count;
     }
@@ -48,8 +48,8 @@ public final class Tally {
     }
 
     /**
-     * Adds the counts of another tally that lie within the time range of {@code plan}. {@code
-     * ofOther} is the plan that defines the other tally's steps.
+     * Adds those counts of another tally that lie within the time range of {@code plan}. {@code
+     * ofOther} gives the start and the length of the other tally's time steps.
      */
     void add(Tally other, CountPlan ofOther, CountPlan plan) {
         long first = Math.min(firstSecond, other.firstSecond);
@@ -67,8 +67,8 @@ public final class Tally {
     }
 
     /**
-     * Returns whether this tally, whose steps {@code own} defines, has any count within the time
-     * range of {@code plan}.
+     * Returns whether this tally has any count within the time range of {@code plan}. {@code own}
+     * gives the start and the length of this tally's time steps.
      */
     boolean isIn(CountPlan own, CountPlan plan) {
         if (plan.covers(firstSecond) || plan.covers(lastSecond)) {

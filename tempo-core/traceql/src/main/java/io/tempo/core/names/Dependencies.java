@@ -24,7 +24,10 @@ import java.util.stream.Stream;
  */
 public final class Dependencies {
 
-    /** The columns that are usually read. */
+    /**
+     * The columns that naming a dependency usually needs, so that callers can fetch them in
+     * advance.
+     */
     public static final List<TableColumn> COLUMNS =
             Stream.of(
                             Conventions.DATABASE_SYSTEM,

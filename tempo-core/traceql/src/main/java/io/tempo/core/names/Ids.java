@@ -16,8 +16,9 @@ final class Ids {
     static final String MASK = "<id>";
 
     /**
-     * Lengths of a part in characters. Below {@code SHORT}, only its digits can make a part an id.
-     * From {@code MEDIUM} and from {@code LONG} on, less evidence of randomness is needed.
+     * Lengths, in characters, of a part of a word between "_" and "-". Below {@code SHORT}, only
+     * its digits can make a part an id. From {@code MEDIUM} and from {@code LONG} on, less evidence
+     * of randomness is needed.
      */
     private static final int SHORT = 6;
 
@@ -89,8 +90,8 @@ final class Ids {
     }
 
     /**
-     * A word with its ids masked. The words beside an id stay, as in {@code cus_<id>}, {@code
-     * db_backup_<id>} and {@code import-<id>-retry}.
+     * Replaces the ids in a word by {@code <id>}. The words beside an id stay, as in {@code
+     * cus_<id>}, {@code db_backup_<id>} and {@code import-<id>-retry}.
      *
      * @param word has only {@linkplain #isWordPart letters, digits and separators}
      */
@@ -134,8 +135,8 @@ final class Ids {
     }
 
     /**
-     * Masks the range of a word from {@code from} to {@code to}. Parts that are ordinary words
-     * stay, and each run of other parts becomes one mask.
+     * Replaces the ids between {@code from} and {@code to} in a word. Of the parts between "_" and
+     * "-", ordinary words stay, and each sequence of others becomes one {@link #MASK}.
      */
     private static String withWords(
             String word, int from, int to, int firstId, boolean mayBeBase64) {
@@ -187,9 +188,9 @@ final class Ids {
     }
 
     /**
-     * Whether a part that precedes an id is a label, and not the beginning of the id. Any run of
-     * lower-case letters is a label, since random suffixes only follow ids. Capitals can begin an
-     * id, as in AB-1234.
+     * Whether the text before a separator and an id is a label, as in {@code cus_8841}, and not the
+     * beginning of the id. Any run of lower-case letters is a label, since random suffixes only
+     * follow ids. Capitals can begin an id, as in AB-1234.
      */
     private static boolean isLabel(String part, boolean besideWord) {
         int digits = count(part, '0', '9');
@@ -202,8 +203,8 @@ final class Ids {
     }
 
     /**
-     * Whether a part that follows an id is a word, such as "csv" or "v2", and not the end of the
-     * id.
+     * Whether the text after an id and a separator is a word, such as "csv" or "v2", and not the
+     * end of the id.
      */
     private static boolean isWord(String part) {
         if (count(part, '0', '9') > 0) {
@@ -227,7 +228,10 @@ final class Ids {
                 == part.length();
     }
 
-    /** The word that a part has before a long number; "" if it has none. */
+    /**
+     * The word before a number of five or more digits, such as "backup" in "backup20260101"; "" if
+     * the text has another form.
+     */
     private static String wordBeforeNumber(String part) {
         Matcher both = WORD_AND_NUMBER.matcher(part);
         return both.matches() && !isHex(part) && isPronounceable(both.group(1))
@@ -235,7 +239,10 @@ final class Ids {
                 : "";
     }
 
-    /** Whether a part is an ordinary word; the first may also be a prefix such as "ORD". */
+    /**
+     * Whether the text between two separators of a name is an ordinary word. At the start of the
+     * name, a prefix such as "ORD" counts too.
+     */
     private static boolean isPlain(String part, boolean isFirst) {
         int length = part.length();
         int lower = count(part, 'a', 'z');

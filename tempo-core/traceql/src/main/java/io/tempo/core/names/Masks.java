@@ -63,8 +63,8 @@ public final class Masks {
     static final int MAX_READ = 20 * MAX_LENGTH;
 
     /**
-     * The first character of Unicode's private use area. While a name is masked, the protected
-     * {@link Part}s are replaced by characters from this one on.
+     * The first character of Unicode's private use area. While the ids in a name are replaced,
+     * characters from this one on stand in for the {@link Part}s that must stay.
      */
     private static final char STAND_IN = '\uE000';
 
@@ -155,8 +155,8 @@ public final class Masks {
     }
 
     /**
-     * The text that replaces a protected part during masking. It has slashes, so that the query of
-     * a URL is still recognized after it.
+     * The text that stands in for a {@link Part} while the ids in the rest of a name are replaced.
+     * It has slashes, so that the query of a URL is still recognized after it.
      */
     private static String standIn(int part) {
         return "/" + (char) (STAND_IN + part) + "/";
@@ -181,7 +181,9 @@ public final class Masks {
                 && Character.isLetterOrDigit(text.charAt(at));
     }
 
-    /** Masks the numbers of a text and the ids in its words, and cuts it to {@link #MAX_LENGTH}. */
+    /**
+     * Replaces the numbers and ids in a text by {@code <id>}, and cuts it to {@link #MAX_LENGTH}.
+     */
     static String ofWords(String text) {
         StringBuilder out = new StringBuilder();
         int at = 0;
@@ -247,7 +249,8 @@ public final class Masks {
     }
 
     /**
-     * The TraceQL condition for the values of a field that a masked or truncated text stands for.
+     * Returns a TraceQL condition that matches the original values of a field, given a text that
+     * has placeholders such as {@code <id>} or was truncated.
      */
     public static String condition(String field, String masked) {
         if (!PLACEHOLDER.matcher(masked).find()) {

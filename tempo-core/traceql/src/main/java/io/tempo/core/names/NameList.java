@@ -21,10 +21,10 @@ import java.util.function.LongToIntFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Gives an id to each name that is made from the values of one table, and to each piece of such a
- * name. The functions that this class returns process the text of a distinct value once and
- * remember the result, so that further spans cost only look-ups of numbers, without allocation. Not
- * thread-safe.
+ * Gives a numeric id to each name, such as that of an operation, that is derived from the values of
+ * one span table, and to each piece of such a name. The functions that this class returns process
+ * the text of a distinct value once and remember the result, so that further spans cost only
+ * look-ups of numbers, without allocation. Not thread-safe.
  */
 public final class NameList {
 
@@ -77,8 +77,8 @@ public final class NameList {
                                 function.apply(
                                         dictionary.text((int) (pair >> 32)),
                                         text(pair.intValue())));
-        // A table can have thousands of such pairs, which would evict each other from the small
-        // cache, so a map keeps them all.
+        // A table can have thousands of such pairs, which would evict each other from the
+        // fixed-size cache of cached(), so a map keeps them all.
         LongToIntFunction cache = cached(pair -> all.computeIfAbsent(pair, make));
         return (position, id) -> cache.applyAsInt((long) position << 32 | id);
     }
@@ -98,10 +98,10 @@ public final class NameList {
     }
 
     /**
-     * Returns a function from an owner, such as a span, to the id of what {@code function} makes of
-     * the text or integer in one of its attributes. {@code keys} are the attribute's spellings, the
-     * preferred one first. The column of a key is read only when the earlier keys give no name for
-     * some owner.
+     * Returns a function that reads a text or integer attribute of a span or resource, applies
+     * {@code function} to it, and gives the id of the result. {@code keys} are the attribute's
+     * spellings, the preferred one first. The column of a key is read only when the earlier keys
+     * give no name for some span or resource.
      */
     public IntUnaryOperator attribute(
             TraceTable table,
@@ -156,7 +156,9 @@ public final class NameList {
         }
     }
 
-    /** The names for the values of one column. */
+    /**
+     * Maps the values of one attribute column to the ids of the names that are derived from them.
+     */
     private final class ColumnNames {
         private final byte[] types;
         private final long[] values;

@@ -41,7 +41,10 @@ import java.util.stream.Stream;
  */
 public final class Operations {
 
-    /** The columns that are usually read. */
+    /**
+     * The columns that naming an operation usually needs, so that callers can fetch them in
+     * advance.
+     */
     public static final List<TableColumn> COLUMNS =
             Stream.<TableColumn>concat(
                             Stream.of(StringField.SPAN_NAME, NumberField.SPAN_KIND),
@@ -97,10 +100,16 @@ public final class Operations {
     private final IntBinaryOperator withRoute =
             names.combining((method, route) -> (method + " " + route).strip());
 
-    /** Tells whether masking changes a span name, given by its position in the dictionary. */
+    /**
+     * Tells whether a span name has ids or other values that {@link Masks} replaces. The name is
+     * given by its position in the column's dictionary.
+     */
     private final IntPredicate isChanged;
 
-    /** Tells whether the name of a statement, given by its id, was cut before its table. */
+    /**
+     * Tells whether an SQL statement was truncated before the name of its table. The statement is
+     * given by its id in {@link #names}.
+     */
     private final IntPredicate lacksTable = once(id -> Statements.lacksTable(names.text(id)));
 
     /**
@@ -109,7 +118,7 @@ public final class Operations {
      */
     private int[] routesBelow;
 
-    /** The operations of a table. */
+    /** Returns the object that names the operations of a table's spans. */
     public static Operations of(TraceTable table) {
         return table.isShared()
                 ? new Operations(table)
@@ -160,7 +169,8 @@ public final class Operations {
     }
 
     /**
-     * Masks a span's name, but protects the values of attributes that are known to have few values.
+     * Replaces the ids in a span's name by placeholders, except within the values of attributes
+     * that are known to have few values, such as an AI model.
      *
      * @param values the template of the path, which may be "", and then the other protected values,
      *     joined by {@link #SEPARATOR}
@@ -177,8 +187,9 @@ public final class Operations {
     }
 
     /**
-     * Names a statement that was cut before its table with the help of its span's name. Spans have
-     * names such as "SELECT orders", but also only "SELECT", or the name of their database.
+     * Uses a span's name to name an SQL statement that was truncated before the name of its table.
+     * Spans have names such as "SELECT orders", but also only "SELECT", or the name of their
+     * database.
      */
     private static String withTable(String statement, String name) {
         if (name.isEmpty() || statement.regionMatches(true, 0, name, 0, name.length())) {
@@ -253,8 +264,8 @@ public final class Operations {
     }
 
     /**
-     * The id of a span's masked name. The attributes that protect parts of a name are read only if
-     * masking changes the name.
+     * The id of a span's name after {@link Masks} has replaced its ids and numbers. The attributes
+     * whose values must stay in the name are read only if anything was replaced.
      */
     private int maskedName(int span) {
         int masked = maskedNames.applyAsInt(sentNames[span]);

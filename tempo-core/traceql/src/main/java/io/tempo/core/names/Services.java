@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
 /**
  * Names the services of a table. A {@code service.name} is unique only within its {@code
  * service.namespace}, so the <em>full name</em> is {@code namespace/name}, or only the name without
- * a namespace. In both parts, {@code %} and {@code /} are escaped as in URLs. Answers have the
- * {@linkplain #shortener short name}. Not thread-safe.
+ * a namespace. In both parts, {@code %} and {@code /} are escaped as in URLs. API responses have
+ * the {@linkplain #shortener short name}. Not thread-safe.
  */
 public final class Services {
 
@@ -106,7 +106,10 @@ public final class Services {
                 .replace("%25", "%");
     }
 
-    /** Whether a name in an answer, short or full, can denote the service with this full name. */
+    /**
+     * Whether a name in an API response, with or without a namespace, can denote the service with
+     * this full name.
+     */
     public static boolean isShownAs(String fullName, String shown) {
         return fullName.equals(shown) || nameIn(fullName).equals(shown);
     }
@@ -116,7 +119,7 @@ public final class Services {
     }
 
     /**
-     * Returns a function from a full name to the name that answers show. That is {@code
+     * Returns a function from {@code namespace/name} to the name that users see. That is {@code
      * service.name}, unless two of the given services share it; these keep their full names.
      */
     public static UnaryOperator<String> shortener(Collection<String> fullNames) {

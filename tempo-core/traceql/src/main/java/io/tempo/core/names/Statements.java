@@ -21,7 +21,10 @@ public final class Statements {
      */
     private static final int MAX_SCANNED = 64_000;
 
-    /** The most characters of a statement on which the patterns that shorten lists are tried. */
+    /**
+     * The most characters of a statement that are searched for lists of values and columns to
+     * shorten.
+     */
     private static final int MAX_READ = 8000;
 
     /** Lists of columns that are shorter than this stay in the name, such as {@code count(*)}. */
@@ -121,8 +124,8 @@ public final class Statements {
     }
 
     /**
-     * Whether the name of a query ends before its table, as it does if the attribute was truncated
-     * within a long list of columns.
+     * Whether a shortened SQL query ends before the name of its table, as it does if the attribute
+     * was truncated within a long list of columns.
      */
     static boolean lacksTable(String name) {
         return name.endsWith("…")
@@ -168,7 +171,10 @@ public final class Statements {
         return Masks.ofWords(INSERTED.matcher(text).replaceAll("…"));
     }
 
-    /** Leaves out the columns of a query if they alone would fill a name, subqueries included. */
+    /**
+     * Replaces the columns of a SELECT, subqueries included, by "…" if they would push its FROM
+     * beyond {@link Masks#MAX_LENGTH} characters.
+     */
     private static String withoutWideList(String text) {
         String select = "select ";
         String from = " from ";

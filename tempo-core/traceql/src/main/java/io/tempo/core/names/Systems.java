@@ -130,7 +130,10 @@ final class Systems {
         return Map.copyOf(all);
     }
 
-    /** The current name of a system in any spelling. The other methods take this name. */
+    /**
+     * The current name of a system in any spelling. For example, {@code mssql} becomes {@code
+     * microsoft.sql_server}. The other methods take this name.
+     */
     static String nameOf(String spelling) {
         String name = spelling.strip().toLowerCase(Locale.ROOT);
         return BY_SPELLING.containsKey(name) ? BY_SPELLING.get(name).name : name;
@@ -155,7 +158,10 @@ final class Systems {
         return BY_SPELLING.containsKey(system) ? BY_SPELLING.get(system).port : "";
     }
 
-    /** The provider of models that has this address; else the address. */
+    /**
+     * The provider of AI models whose API has this address, such as {@code openai}; else the
+     * address.
+     */
     static String providerAt(String address) {
         return PROVIDERS_BY_HOST.getOrDefault(address, address);
     }

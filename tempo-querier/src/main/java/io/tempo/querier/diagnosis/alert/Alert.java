@@ -17,8 +17,8 @@ record Alert(Labels labels, Poll.Observation latest, Instant startsAt, Instant e
     record Labels(TenantId tenant, String service, IncidentKind kind, String cause) {
 
         static Labels of(TenantId tenant, Poll.Observation incident) {
-            // An incident of errors turns into "failing" as it ages. Use one label for both, so
-            // that two senders agree.
+            // An incident's kind changes from ERRORS to FAILING once its start is older than the
+            // time that is read. Use one label for both, so that two servers send the same alert.
             IncidentKind kind = incident.isFailing() ? IncidentKind.ERRORS : incident.kind();
             return new Labels(tenant, incident.service(), kind, incident.cause());
         }

@@ -42,7 +42,10 @@ public final class IncidentAlerts implements AutoCloseable {
     private final PeriodicTask sending;
     private final Map<TenantId, TenantAlerts> alerts = new ConcurrentHashMap<>();
 
-    /** How long the last round of polls took. Only the polling thread uses this field. */
+    /**
+     * How long it last took to search all tenants for incidents. Only the polling thread uses this
+     * field.
+     */
     private Duration lastRound = Duration.ZERO;
 
     /**
@@ -105,7 +108,8 @@ public final class IncidentAlerts implements AutoCloseable {
 
     /** Starts polling once in each interval. The first poll happens after one interval. */
     public void start(Duration interval) {
-        // Pause even after a round that overran its interval, so that other queries get a turn.
+        // Pause even if searching all tenants took longer than the interval, so that other queries
+        // get a turn.
         Duration pause = interval.dividedBy(6);
         looking.start(
                 () -> {

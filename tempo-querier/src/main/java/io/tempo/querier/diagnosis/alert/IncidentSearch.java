@@ -26,7 +26,8 @@ import java.util.concurrent.CompletableFuture;
 final class IncidentSearch {
 
     /**
-     * Limits one search. Tenants are polled in turn, so one must not hold up the others for long.
+     * The time-out of one search. Tenants are searched in turn, so one must not hold up the others
+     * for long.
      */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 

@@ -15,7 +15,7 @@ import java.util.List;
 record Poll(Instant from, List<Observation> incidents, List<String> missing) {
 
     /**
-     * An incident as one poll saw it, with the fields that an alert needs.
+     * An incident as one search found it, with the fields that an alert needs.
      *
      * @param cause the part of the incident's id that stays the same when its start moves
      */
@@ -31,8 +31,8 @@ record Poll(Instant from, List<Observation> incidents, List<String> missing) {
             boolean ongoing) {
 
         /**
-         * Returns whether most requests have failed for as far back as was read, so that there is
-         * no baseline.
+         * Returns whether most requests have failed for as far back as the search looked, so that
+         * there is no healthy time to compare with.
          */
         boolean isFailing() {
             return kind == IncidentKind.FAILING;

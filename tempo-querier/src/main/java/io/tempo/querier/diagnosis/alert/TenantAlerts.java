@@ -24,14 +24,14 @@ import java.util.Set;
 final class TenantAlerts {
 
     /**
-     * The longest range that a poll searches. A longer range has coarser steps, and so would give
-     * different incidents.
+     * The longest time range that is searched for incidents. A longer range is counted in longer
+     * time steps, and so would give different incidents.
      */
     static final Duration LONGEST_RANGE = Duration.ofHours(6);
 
     /**
-     * The shortest range that a poll searches. It can be short, since a search also finds ongoing
-     * incidents that began before its range.
+     * The shortest time range that is searched for incidents. It can be short, since a search also
+     * finds ongoing incidents that began before its range.
      */
     static final Duration SHORTEST_RANGE = Duration.ofMinutes(5);
 
@@ -42,20 +42,23 @@ final class TenantAlerts {
     static final Duration LIFETIME = Duration.ofMinutes(5);
 
     /**
-     * How long an alert is still renewed while polls fail. Without renewal it would expire, and
-     * Alertmanager would report the incident as resolved.
+     * How long an alert is still renewed while the searches for incidents fail. Without renewal it
+     * would expire, and Alertmanager would report the incident as resolved.
      */
     static final Duration RENEWED_UNSEEN = Duration.ofHours(1);
 
     /**
-     * An alert is not sent while the age of its last observation is in this range. Another sender
-     * may have resolved it meanwhile, and sending it would make it fire again. The gap is too short
-     * for the alert to expire.
+     * An alert is not sent while the time since a search last found its incident is in this range.
+     * Another server may have resolved it meanwhile, and sending it would make it fire again. The
+     * gap is too short for the alert to expire.
      */
     static final Range<Duration> STALE =
             Range.closed(Duration.ofSeconds(45), Duration.ofSeconds(150));
 
-    /** How long the end of an alert is kept for retries while Alertmanager is unreachable. */
+    /**
+     * How long the message that resolves an alert is kept for retries while Alertmanager is
+     * unreachable.
+     */
     static final Duration END_KEPT = Duration.ofHours(6);
 
     private final TenantId tenant;
@@ -63,16 +66,19 @@ final class TenantAlerts {
     /** The firing alerts, by the cause in their incident's id. */
     private final Map<String, Firing> firing = new LinkedHashMap<>();
 
-    /** The ends of alerts that Alertmanager has not accepted yet. */
+    /** The resolved alerts that Alertmanager has not accepted yet. */
     private final Map<Alert.Labels, Alert> ends = new LinkedHashMap<>();
 
-    /** The firing alerts that Alertmanager has accepted since the latest poll. */
+    /**
+     * The firing alerts that Alertmanager has accepted since a search last found their incident.
+     */
     private final Set<Alert.Labels> delivered = new HashSet<>();
 
     /**
      * An alert whose incident has not been seen to end.
      *
-     * @param since a poll's range must begin by this time to include the incident's baseline
+     * @param since a search must begin by this time, so that it still sees the healthy time before
+     *     the incident
      * @param seen when a poll last found the incident ongoing
      * @param lost whether a complete poll found neither the ongoing incident nor its end
      */
@@ -89,8 +95,8 @@ final class TenantAlerts {
     }
 
     /**
-     * Returns the start of the range for the next poll, which reaches back to the start of the
-     * firing alerts.
+     * Returns where the next search for incidents should begin: at the start of the oldest firing
+     * alert, but between {@link #SHORTEST_RANGE} and {@link #LONGEST_RANGE} ago.
      */
     synchronized Instant rangeStart(Instant now) {
         Instant start = now.minus(SHORTEST_RANGE);
@@ -101,14 +107,14 @@ final class TenantAlerts {
     }
 
     /**
-     * Updates the alerts from the result of a poll. It is not called for a failed poll, which thus
-     * changes nothing.
+     * Updates the alerts from the result of a search for incidents. It is not called for a failed
+     * search, which thus changes nothing.
      */
     synchronized void update(Poll poll, Instant now) {
         Set<String> ongoing = new HashSet<>();
         for (Observation one : poll.incidents()) {
-            // Spans that could not be read look like a silence, so an incomplete poll starts no
-            // alert for one.
+            // Spans that could not be read look like a service that has stopped sending, so an
+            // incomplete search starts no alert of that kind.
             boolean doubtful =
                     one.isSilence() && !poll.isComplete() && !firing.containsKey(one.cause());
             if (one.ongoing() && !doubtful && ongoing.add(one.cause())) {
@@ -131,8 +137,8 @@ final class TenantAlerts {
         Alert.Labels labels = known == null ? Alert.Labels.of(tenant, incident) : known.labels();
         Instant since =
                 known == null ? incident.start() : Comparators.min(known.since(), incident.start());
-        // An incident that has failed all along has no baseline, and its start moves with the
-        // range, so do not track it.
+        // If requests have failed for as far back as was searched, the incident's start moves with
+        // the searched range, so do not extend the range to it.
         firing.put(
                 incident.cause(),
                 new Firing(labels, incident, incident.isFailing() ? now : since, now, false));
@@ -147,8 +153,8 @@ final class TenantAlerts {
                         .filter(one -> one.cause().equals(cause))
                         .filter(one -> one.end().isAfter(alert.latest().start()))
                         .max(Comparator.comparing(Observation::end));
-        // Trust the end only if the poll's range includes the start. Otherwise the incident may
-        // merely have become the baseline.
+        // Trust the end only if the searched range includes the incident's start. Otherwise the
+        // fault may merely have lasted so long that it looks normal.
         if (ended.isPresent() && !poll.from().isAfter(alert.since())) {
             Observation end = ended.get();
             firing.remove(cause);
@@ -160,7 +166,10 @@ final class TenantAlerts {
         }
     }
 
-    /** Returns the alerts to send now, and forgets those that are too old. */
+    /**
+     * Returns the alerts to send now, and forgets those whose incident has long ended or has not
+     * been seen for long.
+     */
     synchronized List<Alert> due(Instant now) {
         firing.values().removeIf(one -> one.isForgotten(now));
         delivered.removeIf(labels -> !firing.containsKey(labels.cause()));
@@ -182,7 +191,7 @@ final class TenantAlerts {
         return due;
     }
 
-    /** Records that Alertmanager has accepted an alert, so that an end is not sent again. */
+    /** Records that Alertmanager has accepted an alert, so that it is not sent again at once. */
     synchronized void accepted(Alert alert) {
         ends.remove(alert.labels(), alert);
         Firing current = firing.get(alert.labels().cause());

@@ -20,7 +20,8 @@ import java.util.Optional;
 final class AffectedCalls {
 
     /**
-     * To decide whether bad calls are usual, look back this many times the length of the selection.
+     * To decide whether calls have always been this slow or failing, look back this many times the
+     * length of the queried time range.
      */
     private static final int USUAL_TIME = 8;
 
@@ -44,8 +45,8 @@ final class AffectedCalls {
     }
 
     /**
-     * Returns the affected calls of a difference; empty unless the calls fail more often or take
-     * longer. Time in a queue is not part of a call.
+     * Returns the calls that a change made fail or made slower; empty for any other kind of change,
+     * and for a longer wait in a queue.
      */
     static Optional<AffectedCalls> of(DiagnosisSession session, Difference difference) {
         return difference
@@ -60,8 +61,8 @@ final class AffectedCalls {
     }
 
     /**
-     * Returns the attributes that distinguish the affected calls from the operation's other calls,
-     * the largest difference first.
+     * Returns the attributes that distinguish the slow or failed calls from the operation's other
+     * calls, the largest difference first.
      */
     List<ErrorImpact.Field> shared(Population population, ChangeReport.Example span)
             throws InterruptedException {
@@ -70,7 +71,7 @@ final class AffectedCalls {
 
     /**
      * Returns whether a similar share of the calls was already slow or failing before the
-     * selection's time.
+     * selection's time range.
      */
     boolean areUsual(Selection selection) throws InterruptedException {
         long step = selection.seconds();

@@ -24,7 +24,7 @@ public final class BadCalls {
     private static final int SAMPLE_SIZE = 150;
     private static final int MAX_FIELDS = 2;
 
-    /** A value is reported only if at least this share of the bad calls has it. */
+    /** A value is reported only if at least this share of the slow or failed calls has it. */
     private static final double MIN_SHARE = 0.4;
 
     private final Operation operation;
@@ -66,17 +66,17 @@ public final class BadCalls {
         return Operations.condition(operation.service(), operation.name());
     }
 
-    /** Returns the TraceQL condition for the bad calls. */
+    /** Returns the TraceQL condition for the operation's slow or failed calls. */
     String bad() {
         return all() + " && " + bad;
     }
 
     /**
-     * Returns the attributes that distinguish the bad calls from the others in the time of a
-     * population, the largest difference first.
+     * Returns the attributes that distinguish the slow or failed calls from the operation's other
+     * calls in the population's time range, the largest difference first.
      *
-     * @param span an example of a bad call. The attributes of this span and of its ancestors are
-     *     the ones compared
+     * @param span one of the slow or failed calls. Only attributes that this span or its ancestors
+     *     have are compared
      */
     public List<ErrorImpact.Field> shared(Population population, ChangeReport.Example span)
             throws InterruptedException {

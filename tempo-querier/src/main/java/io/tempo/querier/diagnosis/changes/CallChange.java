@@ -22,8 +22,8 @@ final class CallChange {
     private static final double MIN_CALLS = 0.1;
 
     /**
-     * For ranking, a call that is missing counts as much as a change of this share of the request's
-     * time.
+     * When changes are ranked, a call that is no longer made counts as much as a change of this
+     * share of the request's duration.
      */
     private static final double MISSING = 0.2;
 
@@ -45,16 +45,16 @@ final class CallChange {
     }
 
     private static boolean isComparable(CallNode node) {
-        // Skip routes below a proxy, and the proxy's calls above them. Their counts only reflect
-        // the mix of requests.
+        // Skip routes below a proxy, and the proxy's calls above them. Their counts only show which
+        // routes were requested.
         boolean isRoute =
                 node.namesRequest() || node.children().stream().anyMatch(CallNode::namesRequest);
         return !node.isRoot() && !isRoute && node.parent().isOnBothSides(RankScore.MIN_VALUES);
     }
 
     /**
-     * Returns the change in the number of calls, if it is significant. The nodes must share both
-     * their operation and their parent's operation.
+     * Returns the change in the number of calls, if it is significant. The given nodes of the call
+     * tree must share both their operation and their parent's operation.
      */
     static Optional<Difference> of(OperationNodes operation) {
         OperationNodes nodes = operation.where(CallChange::isComparable);

@@ -19,7 +19,9 @@ import java.util.stream.Stream;
  */
 final class CallNode {
 
-    /** Names one of the two samples that are compared. */
+    /**
+     * Names one of the two samples of traces that are compared: the current ones, or the baseline.
+     */
     enum Side {
         CURRENT,
         BASELINE
@@ -35,7 +37,7 @@ final class CallNode {
     private final List<Visit> allBaseline = new ArrayList<>();
     private List<CallNode> members = List.of(this);
 
-    /** Creates a node without visits. {@code parent} is null for a root. */
+    /** Creates a node that no trace has reached yet. {@code parent} is null for a root. */
     CallNode(Operation operation, CallNode parent) {
         this.operation = operation;
         this.parent = parent;
@@ -43,8 +45,8 @@ final class CallNode {
     }
 
     /**
-     * Returns a node outside the tree that combines the visits of several nodes. These must have
-     * the same operation and the same root.
+     * Returns a node outside the tree that combines the {@link Visit}s of several nodes. These must
+     * have the same operation and the same root.
      */
     static CallNode pool(List<CallNode> nodes) {
         CallNode pool = new CallNode(nodes.getFirst().operation, nodes.getFirst().parent);
@@ -59,8 +61,8 @@ final class CallNode {
     }
 
     /**
-     * Returns the nodes of the tree that were pooled into this one, or just this node if it is not
-     * a pool.
+     * Returns the nodes of the tree that {@link #pool} combined into this one; just this node if it
+     * is an ordinary one.
      */
     List<CallNode> members() {
         return members;
@@ -75,8 +77,8 @@ final class CallNode {
     }
 
     /**
-     * Returns whether this node is the route that names its requests, below a root without a route,
-     * such as a proxy's. How often it is called then only reflects the mix of requests.
+     * Returns whether this node is the route below a root without one, such as a proxy's "GET". How
+     * often it is called then only shows which routes were requested.
      */
     boolean namesRequest() {
         return allVisits().allMatch(visit -> visit.calls().getNamesRequest());
@@ -100,8 +102,8 @@ final class CallNode {
     }
 
     /**
-     * Adds a visit. All visits of one trace must be added before those of the next, so that they
-     * can be merged.
+     * Records the calls that one trace made to this node. All calls of one trace must be added
+     * before those of the next, so that they can be merged.
      */
     void add(Side side, Visit visit, boolean isRepresentative) {
         append(allVisits(side), visit);
@@ -116,19 +118,22 @@ final class CallNode {
     }
 
     /**
-     * Returns all visits of one sample. Unlike those of {@link #visits}, their weights can differ
-     * widely.
+     * Returns this node's calls in each trace of one sample. The sample favours rare errors, so
+     * unlike those of {@link #visits}, these must be weighted.
      */
     List<Visit> allVisits(Side side) {
         return side == Side.CURRENT ? allCurrent : allBaseline;
     }
 
-    /** Returns all visits of both samples. */
+    /** Returns this node's calls in each trace of both the current and the baseline sample. */
     Stream<Visit> allVisits() {
         return Stream.concat(allCurrent.stream(), allBaseline.stream());
     }
 
-    /** Estimates the sum of a figure over all requests, by weighting the sampled visits. */
+    /**
+     * Estimates the sum of a value, such as this node's self time, over all requests, by weighting
+     * the sampled traces.
+     */
     double total(Side side, ToDoubleFunction<Visit> value) {
         double total = 0;
         for (Visit visit : allVisits(side)) {
@@ -153,8 +158,8 @@ final class CallNode {
     }
 
     /**
-     * Returns the visits of the {@link SampledRequests#representatives}, which form a uniform
-     * sample, in the order in which they were added.
+     * Returns this node's calls in each of the {@link SampledRequests#representatives}, a uniform
+     * sample that needs no weights, in the order in which they were added.
      */
     List<Visit> visits(Side side) {
         return side == Side.CURRENT ? current : baseline;
@@ -175,7 +180,9 @@ final class CallNode {
         return Math.min(current.size(), baseline.size()) >= requests;
     }
 
-    /** Returns 1 for each visit that has a property, and 0 for each other visit. */
+    /**
+     * Returns a number for each of the {@link #visits}: 1 if it has the property, and otherwise 0.
+     */
     double[] flags(Side side, Predicate<Visit> property) {
         return values(side, visit -> property.test(visit) ? 1 : 0);
     }
@@ -188,7 +195,10 @@ final class CallNode {
         return visits(side).stream().mapToDouble(value).sum();
     }
 
-    /** Returns, for each visit of the parent, the calls of this node per call of the parent. */
+    /**
+     * Returns, for each sampled trace that reaches the parent, how often this node is called per
+     * call of the parent.
+     */
     double[] callsPerParent(Side side) {
         List<Visit> own = visits(side);
         List<Visit> parents = parent.visits(side);

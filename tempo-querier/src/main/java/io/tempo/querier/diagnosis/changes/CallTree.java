@@ -86,16 +86,16 @@ final class CallTree {
     }
 
     /**
-     * Returns {@link #nodes} plus the nodes of the {@link SampledRequests#rests}. These traces lack
-     * their root, so they may be used to test operations but not as requests.
+     * Returns {@link #nodes} plus the nodes of the traces whose root has not arrived yet ({@link
+     * SampledRequests#rests}). Their calls can be compared, but they do not count as requests.
      */
     List<CallNode> nodesWithRests() {
         return Stream.concat(nodes.stream(), depthFirst(restRoots).stream()).toList();
     }
 
     /**
-     * Returns a TraceQL query for the spans of an operation. The query names the peer if spans with
-     * the same name also call other peers.
+     * Returns a TraceQL query for the spans of an operation. The query names the called host or
+     * service if spans with the same name also call others.
      */
     String queryOf(Operation operation) {
         String spans = Operations.condition(operation.service(), operation.name());
@@ -178,8 +178,8 @@ final class CallTree {
     }
 
     /**
-     * Returns the operation of a call. An unanswered call gets the same operation as the answered
-     * calls to its host, so that the two are compared.
+     * Returns the operation of a call. A call without a callee span gets the same operation as the
+     * calls to its host that have one, so that the two are compared.
      */
     private Operation operationOf(TraceCall entry) {
         Call exact = callOf(entry);

@@ -11,8 +11,9 @@ import java.util.List;
  *
  * @param findings the most important first; empty if nothing changed
  * @param attributes values that are more frequent in the current traces, in the operations of the
- *     first findings and their ancestors
- * @param values the attribute values of the leading operations; empty unless they were requested
+ *     top three findings and their ancestors
+ * @param values the attribute values in the operations of the top three findings; empty unless they
+ *     were requested
  * @param tree the merged call tree of both samples, in depth-first order
  */
 public record ChangeReport(
@@ -44,7 +45,7 @@ public record ChangeReport(
      * @param example a span from the current traces; null if there is none
      * @param baselineExample a span from the baseline; null if there is none
      * @param shared the attribute values that distinguish the slow or failed calls from the
-     *     operation's other calls; only for the first findings
+     *     operation's other calls; only for the top three findings
      * @param usual whether the operation was just as slow or failed just as often earlier, so that
      *     the difference comes only from what the filter selects
      */
@@ -109,8 +110,8 @@ public record ChangeReport(
             double deltaMs) {}
 
     /**
-     * The figures of a node in one of the two samples. Calls and times are averages per request to
-     * the node's root.
+     * The calls and times of a node of the call tree, in the current traces or in the baseline.
+     * Calls and times are averages per request to the node's root.
      *
      * @param requests the number of sampled traces that contain the node
      * @param errorShare the share of the node's calls that have an error

@@ -48,12 +48,15 @@ public final class Changes {
     private static final int FEW_TRACES = 10;
 
     /**
-     * A smaller sample of a larger population gets a warning, since it may miss what happens to one
-     * request in ten or twenty.
+     * If fewer traces than this were sampled from a larger number, the report gets a warning, since
+     * it may miss what happens to one request in ten or twenty.
      */
     private static final int SMALL_SAMPLE = 200;
 
-    /** Only this many of the top findings are examined further, since each needs extra queries. */
+    /**
+     * Only this many of the most important findings get their attributes and history examined,
+     * since each needs extra queries.
+     */
     private static final int EXAMINED = 3;
 
     private final ComparedSamples sides;
@@ -78,8 +81,8 @@ public final class Changes {
     }
 
     /**
-     * Compares two time ranges within one population, and so reuses its join of split traces and
-     * its filter.
+     * Compares two time ranges that both lie within {@code all}. This reuses the work of joining
+     * traces across blocks and of testing the filter.
      */
     public static Changes within(Population all, Selection current, Selection baseline)
             throws InterruptedException {
@@ -126,10 +129,12 @@ public final class Changes {
     }
 
     /**
-     * Returns the report with the findings and the call tree.
+     * Returns the changes that were found, with the merged call tree of both samples.
      *
-     * @param withAttributes whether to compare attributes too, which takes two more searches
-     * @param withValues whether to add the {@link OperationValues} of the first findings
+     * @param withAttributes whether to compare the attributes of both samples too, which takes two
+     *     more searches
+     * @param withValues whether to count the attribute values ({@link OperationValues}) in the
+     *     operations of the three most important changes
      */
     public ChangeReport report(boolean withAttributes, boolean withValues)
             throws InterruptedException {
@@ -160,8 +165,9 @@ public final class Changes {
     }
 
     /**
-     * Returns the nodes of the top findings. Findings that are "usual" are skipped if the first is
-     * a real change, since their attributes would mislead.
+     * Returns the call tree nodes of the top {@link #EXAMINED} findings. If the first is a real
+     * change, it skips operations that have always been this slow or failing, since their
+     * attributes would mislead.
      */
     private List<CallNode> leading() {
         return IntStream.range(0, findings.size())

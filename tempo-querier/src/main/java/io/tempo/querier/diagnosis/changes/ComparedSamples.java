@@ -26,16 +26,15 @@ record ComparedSamples(
         SampledRequests now,
         SampledRequests before,
         CountedCalls counts) {
-    /** The kinds of counts that each of the two populations must provide. */
+    /** What must be counted for both the current traces and the baseline. */
     static final List<Kind> KINDS = List.of(Kind.TRACE, Kind.REQUEST, Kind.ERROR);
 
     /**
-     * Limits how many errors are sampled specially, in both populations, because their counts
-     * differ.
+     * The most errors that are deliberately included in both samples because their counts differ.
      */
     private static final int CHANGED_ERRORS = 40;
 
-    /** Draws the samples of the current population and of the baseline. */
+    /** Draws a sample of the current traces and one of the baseline traces. */
     static ComparedSamples of(Population current, Population baseline) throws InterruptedException {
         Set<Long> changed = changedErrors(current, baseline);
         SampledRequests now = SampledRequests.of(current, changed);
@@ -44,7 +43,8 @@ record ComparedSamples(
     }
 
     /**
-     * Returns the strata of the errors whose counts differ most, and significantly. Both samples
+     * Returns the {@linkplain StratumSizes#stratumOf sampling ids} of the errors whose counts
+     * differ most, and significantly, between the current traces and the baseline. Both samples
      * must include these errors, since an error that only one sample happened to draw would look
      * like a change.
      */

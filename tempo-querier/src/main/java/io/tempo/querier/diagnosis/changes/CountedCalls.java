@@ -14,7 +14,8 @@ import java.util.Optional;
 final class CountedCalls {
 
     /**
-     * The current counts. This field and {@code before} are null unless the counts are comparable.
+     * The span counts of the current traces. This field and {@code before} are null if both samples
+     * hold all traces, or if the two time ranges overlap.
      */
     private final OperationCounts now;
 
@@ -23,11 +24,12 @@ final class CountedCalls {
     private final boolean areComparable;
     private final double growthOfRequests;
 
-    /** One figure in the baseline and in the current traces. */
+    /** One count, in the baseline and in the current traces. */
     record Both(double before, double now) {}
 
     /**
-     * The figures from {@link OperationCounts} for one operation.
+     * How many spans of one operation there are, how many have an error, and in how many traces an
+     * error began in it.
      *
      * @param spans 0 for both samples if the operation was not counted separately
      * @param exposure the current requests that may call the operation, divided by those in the
@@ -40,7 +42,8 @@ final class CountedCalls {
         }
 
         /**
-         * Returns by how many standard deviations the errors' share of the spans has grown.
+         * Returns by how many standard deviations the share of the operation's spans with an error
+         * has grown since the baseline.
          *
          * @param perEvent how many errors occur together, and so count as one independent event
          */
@@ -83,8 +86,8 @@ final class CountedCalls {
     }
 
     /**
-     * Returns the counts of a node's operation; empty if the counts add nothing to the samples, or
-     * the selections overlap.
+     * Returns the span and error counts of a node's operation in all traces; empty if the samples
+     * already hold all traces, or the two time ranges overlap.
      */
     Optional<Calls> of(CallNode node) {
         if (!areComparable) {

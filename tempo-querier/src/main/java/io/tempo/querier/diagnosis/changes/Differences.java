@@ -26,10 +26,7 @@ import java.util.function.Predicate;
  */
 final class Differences {
 
-    /**
-     * The importance of a difference is multiplied by this factor if another difference explains
-     * it.
-     */
+    /** A change ranks lower by this factor if it is only the consequence of another change. */
     private static final double CONSEQUENCE = 0.25;
 
     /** Two delays may have a common cause if they differ by less than this factor. */
@@ -88,8 +85,8 @@ final class Differences {
     }
 
     /**
-     * Lowers the importance of changed call counts, or of saved time, below that of nearby new
-     * errors, which probably cause them.
+     * Ranks a change in the number of calls, or a speed-up, below new errors above it or below its
+     * parent in the call tree, since these probably cause it.
      */
     private static Difference belowItsErrors(Difference one, List<Difference> found) {
         CallNode node = one.nodes().getFirst();
@@ -109,7 +106,8 @@ final class Differences {
     }
 
     /**
-     * Moves the importance of time-outs to the slower operation below them, which is their cause.
+     * If calls time out because an operation below them became slower, ranks that slowdown higher
+     * and the time-outs lower.
      */
     private static Difference withTimeouts(Difference one, List<Difference> found) {
         Optional<Difference> slower = awaitedBy(one, found);
@@ -152,8 +150,8 @@ final class Differences {
     }
 
     /**
-     * Returns a factor for the importance of a difference. A service that is short of resources is
-     * a little slower in many operations. So its worst slowdown, which may also consist of more
+     * Returns the factor by which a change should rank higher. A service that is short of resources
+     * is a little slower in many operations. So its worst slowdown, which may also consist of more
      * calls, gets the importance of all of them together.
      */
     private static double support(Difference difference, List<Difference> found) {
@@ -199,8 +197,8 @@ final class Differences {
     /**
      * Returns the service to blame for time that is lost between a caller and its callee. By
      * default this is the callee. It is the caller if the callee's own work is not slower, and the
-     * caller either is slow towards most of its neighbours (a slow network) or is slow in its own
-     * work too (no free processor).
+     * caller either is slow towards most of the services that it talks to (a slow network) or is
+     * slow in its own work too (no free processor).
      */
     private static String slowEnd(
             Difference edge, List<Difference> found, SetMultimap<String, String> neighbours) {
@@ -233,8 +231,8 @@ final class Differences {
     }
 
     /**
-     * Returns whether missing calls are explained by another difference. A caller stops early if an
-     * earlier call fails, or returns without doing its work.
+     * Returns whether a drop in the number of calls is explained by another change. A caller stops
+     * early if an earlier call fails, or returns without doing its work.
      */
     private static boolean isConsequence(Difference difference, List<Difference> found) {
         if (difference.kind() != Kind.FEWER_CALLS) {

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Finds the attribute values, such as a version or a tenant, that distinguish the requests behind
- * the top findings from the baseline.
+ * Finds the attribute values, such as a version or a tenant, that distinguish the requests with the
+ * three most important changes from the baseline.
  */
 final class DifferingAttributes {
 

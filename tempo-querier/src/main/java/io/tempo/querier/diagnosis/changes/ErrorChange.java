@@ -16,20 +16,23 @@ import java.util.Optional;
 final class ErrorChange {
 
     /**
-     * The weight of failures in the ranking. It is above 1, because a failed request is worse than
-     * any slow one.
+     * The weight of errors that fail requests, when changes are ranked. It is above 1, because a
+     * failed request is worse than any slow one.
      */
     private static final double FAILURE = 2;
 
     /**
-     * The weight of new errors that seem handled. They still matter, since that classification can
-     * be wrong.
+     * The weight of new errors that their requests seem to survive, when changes are ranked. They
+     * still matter, since that classification can be wrong.
      */
     private static final double HANDLED = 0.2;
 
     private ErrorChange() {}
 
-    /** Returns the change in the errors of an operation's pooled nodes, if it is significant. */
+    /**
+     * Returns the change in how often an operation fails, if it is significant. The nodes must come
+     * from {@link OperationNodes#pooled}.
+     */
     static Optional<Difference> of(OperationNodes operation, ComparedSamples sides) {
         return ErrorShares.of(operation, sides).map(ErrorChange::difference);
     }

@@ -46,8 +46,8 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
     }
 
     /**
-     * Returns the error shares of an operation's pooled nodes; empty unless they changed
-     * significantly.
+     * Returns how often errors begin in an operation, in the baseline and now; empty unless that
+     * changed significantly. The nodes must come from {@link OperationNodes#pooled}.
      */
     static Optional<ErrorShares> of(OperationNodes operation, ComparedSamples sides) {
         OperationNodes comparable =
@@ -95,8 +95,8 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
     }
 
     /**
-     * Returns whether a score is significant in the direction of the change, corrected for the
-     * number of tests.
+     * Returns whether a test's score, in standard deviations, is significant in the direction in
+     * which the error share changed, given that {@code tests} tests are made.
      */
     private boolean exceeds(double score, int tests) {
         return (areMore() ? score : -score) >= RankScore.significant(tests);
@@ -131,9 +131,9 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
     }
 
     /**
-     * Returns whether the shares from the full counts changed significantly. These counts include
-     * errors that the operation only passed on, so the samples must also show that most of the
-     * change comes from its own errors.
+     * Returns whether the share of failed spans changed significantly, going by the counts of all
+     * traces rather than by the samples. These counts include errors that the operation only passed
+     * on, so the samples must also show that most of the change comes from its own errors.
      */
     private boolean isConfirmed(OperationNodes all, Calls counted) {
         Both spans = counted.spans();
@@ -154,15 +154,18 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
                 && exceeds(counted.scoreBySpans(counted.failures(), perEvent), all.tests());
     }
 
-    /** Returns the sum of a figure over the visits in which an error began. */
+    /**
+     * Returns the sum of a value over the sampled traces in which an error began in one of the
+     * nodes.
+     */
     private static double total(
             OperationNodes nodes, CallNode.Side side, ToDoubleFunction<Visit> figure) {
         return visits(nodes, side).filter(Visit::isOrigin).mapToDouble(figure).sum();
     }
 
     /**
-     * Returns whether a node fails requests of a root that the baseline hardly has. Such failures
-     * cannot be tested against the baseline, but are worth reporting.
+     * Returns whether a node makes requests fail whose root operation hardly occurs in the
+     * baseline. Such failures cannot be tested against the baseline, but are worth reporting.
      */
     private static boolean isNewAndFails(CallNode node) {
         return node.root().allVisits(BASELINE).size() < RankScore.MIN_VALUES
@@ -171,7 +174,10 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
                         >= RankScore.MIN_EVENTS;
     }
 
-    /** Returns whether the shares in the two samples differ significantly. */
+    /**
+     * Returns whether the operation's error share differs significantly between the current sample
+     * and the baseline sample.
+     */
     private boolean isConfirmed() {
         boolean more = areMore();
         if (more && nodes.nodes().stream().anyMatch(ErrorShares::isNewAndFails)) {
@@ -203,8 +209,8 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
     }
 
     /**
-     * Returns the weighted share of the failed visits that have a property; 0 if the sample has no
-     * failed visit.
+     * Among the sampled traces in which the nodes have a failed span, returns the weighted share
+     * that have a property; 0 if there are no such traces.
      */
     private static double shareOfFailures(
             OperationNodes nodes, CallNode.Side side, Predicate<Visit> property) {
@@ -215,8 +221,8 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
     }
 
     /**
-     * Returns the share of requests that have a property. Nodes are weighted by their current
-     * requests, so that a changed mix of paths does not look like a change.
+     * Returns the share of requests that have a property. Each path in the call tree is weighted by
+     * its current requests, so that a shift of traffic between paths does not look like a change.
      */
     private static double share(
             OperationNodes nodes, CallNode.Side side, Predicate<Visit> property) {
@@ -233,7 +239,8 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
     }
 
     /**
-     * The estimated errors and requests of a node in one sample.
+     * The numbers of errors and of requests at a node of the call tree, as estimated from one
+     * sample.
      *
      * @param errorWeight the average weight of a trace with the error; 0 if there is none
      * @param weight the average weight of any trace

@@ -18,15 +18,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reads the full ids of the spans that findings show as examples, because the index rows hold only
- * shortened ids.
+ * Reads the full ids of the spans that findings show as examples, because the span summaries in a
+ * block's index hold only shortened ids.
  */
 final class ExampleSpans {
     private final Map<Long, Long> ids = new HashMap<>();
 
     /**
-     * Reads the span ids of the given visits from the population's traces. Visits in which an error
-     * began already have a full id.
+     * Reads the full id of one span for each of the given {@link Visit}s. Those in which an error
+     * began are skipped, since they already have a full id.
      */
     void read(Population population, List<Visit> visits) throws InterruptedException {
         List<Visit> unknown = visits.stream().filter(visit -> !visit.isOrigin()).toList();
@@ -65,8 +65,8 @@ final class ExampleSpans {
     }
 
     /**
-     * Returns the example span of a visit that was passed to {@link #read}; empty if its block
-     * could not be read.
+     * Returns the trace id and span id for a {@link Visit} that was passed to {@link #read}; empty
+     * if its block could not be read.
      */
     Optional<ChangeReport.Example> of(Visit visit) {
         return Optional.ofNullable(

@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The nodes of one operation in a call tree. Each node's current visits are compared with its own
- * baseline visits, and both are weighted by the node's current requests. So a changed mix of call
+ * The nodes of one operation in a call tree. Each node's current calls are compared with its own
+ * baseline calls, and both are weighted by the node's current requests. So a changed mix of call
  * paths does not look like a change of the operation.
  *
  * @param nodes the one with the most current requests first
@@ -34,8 +34,9 @@ record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
     }
 
     /**
-     * Pools the nodes that occur in only one sample, into one node for each root. In a large system
-     * most paths are rare, and would otherwise have nothing to be compared with.
+     * Combines the call paths that occur only in the current sample or only in the baseline into
+     * one node for each root operation. In a large system most paths are rare, and would otherwise
+     * have nothing to be compared with.
      */
     OperationNodes pooled() {
         List<CallNode> strata = new ArrayList<>();
@@ -51,7 +52,7 @@ record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
         return new OperationNodes(strata, allRequests, tests);
     }
 
-    /** Returns the nodes of the tree, with each pool replaced by its members. */
+    /** Returns the original nodes of the call tree, undoing what {@link #pooled} has combined. */
     List<CallNode> members() {
         return nodes.stream().flatMap(node -> node.members().stream()).toList();
     }
@@ -73,7 +74,10 @@ record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
         return nodes.stream().mapToInt(node -> node.requests(side)).sum();
     }
 
-    /** Returns the mean of a figure over the nodes, each weighted by its current requests. */
+    /**
+     * Returns the mean of a value over the operation's nodes in the call tree, each weighted by its
+     * current requests.
+     */
     double mean(ToDoubleFunction<CallNode> figure) {
         double sum = 0;
         for (CallNode node : nodes) {

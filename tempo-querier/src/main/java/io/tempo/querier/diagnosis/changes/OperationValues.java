@@ -70,9 +70,9 @@ public record OperationValues(
     public record Value(String value, String literal, long spans) {}
 
     /**
-     * Counts the values of the {@code leading} operations and of the entry spans above them, which
-     * carry the request's parameters. If none of these occurs in both samples, it counts the
-     * busiest roots instead.
+     * Counts the attribute values in the {@code leading} operations, and in the spans above them
+     * through which requests enter the service and the trace, since these carry the request's
+     * parameters. If none of these occurs in both samples, it counts the busiest roots instead.
      */
     static List<OperationValues> of(
             ComparedSamples sides,
@@ -111,8 +111,9 @@ public record OperationValues(
     }
 
     /**
-     * Returns the given nodes, their service's entry nodes and their roots, as far as they occur in
-     * both samples. Each operation appears once.
+     * Returns the given nodes, the nodes through which requests enter their services, and their
+     * roots, as far as they occur in both samples. Each operation appears once, up to {@link
+     * #MAX_OPERATIONS}.
      */
     private static List<CallNode> callsAround(List<CallNode> leading) {
         Map<List<String>, CallNode> calls = new LinkedHashMap<>();
@@ -135,7 +136,7 @@ public record OperationValues(
     }
 
     /**
-     * Returns a uniform sample of the traces that contain an entry operation.
+     * Returns a uniform sample of the traces that have a span of the operation {@code entry}.
      *
      * @param other the requests whose traces are to be left out; null for none
      */

@@ -18,8 +18,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Chooses the nodes of a call tree that a report shows: first the nodes of findings, then the nodes
- * with the most time, each with its ancestors.
+ * Chooses the nodes of a call tree that a report shows: first the nodes that changed, then the
+ * nodes with the most time, each with its ancestors.
  */
 final class ReportedNodes {
 
@@ -55,7 +55,10 @@ final class ReportedNodes {
         return rows;
     }
 
-    /** Returns the report's ids for the given nodes, skipping nodes that are not shown. */
+    /**
+     * Returns the ids that the given nodes have in {@link ChangeReport#tree}, skipping nodes that
+     * the report leaves out.
+     */
     List<Integer> ids(List<CallNode> nodes) {
         return nodes.stream()
                 .map(byNode::get)

@@ -42,7 +42,7 @@ final class RequestRates {
         }
         List<Difference> found = new ArrayList<>();
         for (CallNode root : tree.nodes().stream().filter(CallNode::isRoot).toList()) {
-            // Prefer the full counts, since a sample may lack an operation that its population has.
+            // Prefer the counts of all traces, since a sample may miss an operation.
             Optional<Both> counted =
                     sides.counts()
                             .of(root)
@@ -77,7 +77,7 @@ final class RequestRates {
         return found;
     }
 
-    /** Returns the share of a root's requests that is in the sample. */
+    /** Returns the share of a root operation's requests that is in the sample. */
     private static double share(CallNode root, CallNode.Side side, SampledRequests traffic) {
         return root.requests(side) > 0
                 ? root.requests(side) / root.totalRequests(side)

@@ -26,8 +26,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The sampled requests of the current selection or of the baseline, without the {@link
- * IncompleteTraces}.
+ * The sampled requests of the current selection or of the baseline, without the newest traces,
+ * whose spans may still be arriving (see {@link IncompleteTraces}).
  */
 final class SampledRequests {
 
@@ -41,10 +41,10 @@ final class SampledRequests {
     private final double failedShare;
 
     /**
-     * Wraps a sample.
+     * Wraps a sample of traces.
      *
-     * @param isWhole whether the sample represents the whole population, so that the population's
-     *     counts apply to it
+     * @param isWhole false if traces were removed from the sample, so that the counts of all traces
+     *     in {@code population} no longer apply to it
      */
     private SampledRequests(Population population, List<WeightedTrace> all, boolean isWhole)
             throws InterruptedException {
@@ -70,8 +70,8 @@ final class SampledRequests {
     }
 
     /**
-     * Draws a sample of a population. The {@code favoured} error strata are always sampled at their
-     * full size.
+     * Draws a sample of a population's traces. The errors in {@code favoured} get their usual
+     * number of traces, however many other errors compete for the sample.
      */
     static SampledRequests of(Population population, Set<Long> favoured)
             throws InterruptedException {
@@ -88,8 +88,8 @@ final class SampledRequests {
                         (stratum, tally) ->
                                 counts[stratum.outcome() == Outcome.FAILED ? 1 : 0] +=
                                         stratum.adjustedCount() * (double) tally.count());
-        // No request may have been counted: a long job is sampled at its end, but counted as a
-        // request at its start.
+        // The count of requests can be zero although traces were sampled: a long job belongs to the
+        // sample by its end, but to the requests by its start.
         return counts[0] + counts[1] == 0 ? drawnFailures() : counts[1] / (counts[0] + counts[1]);
     }
 

@@ -22,7 +22,7 @@ import java.util.stream.DoubleStream;
  */
 final class TimeChange {
 
-    /** Which duration of a call is compared. */
+    /** Which duration of a call is compared: its self time, or its wait in a queue. */
     enum Measure {
         SELF,
         /** The time from the end of a producer's span to the start of its consumer's span. */
@@ -36,20 +36,23 @@ final class TimeChange {
     private static final double MIN_FACTOR = 1.5;
 
     /**
-     * A change below {@link #MIN_FACTOR} still counts if it amounts to this share of the request's
-     * duration.
+     * A duration that changes by a factor below {@link #MIN_FACTOR} still counts if it amounts to
+     * this share of the request's duration.
      */
     private static final double LARGE_SHARE_OF_REQUEST = 0.2;
 
     /**
-     * A change must amount to this share of the request's duration. It must also reach {@link
-     * #MIN_MILLIS}, unless it doubles the request's duration.
+     * To be reported, a change in duration must amount to this share of the request's duration. It
+     * must also reach {@link #MIN_MILLIS}, unless it doubles the request's duration.
      */
     private static final double MIN_SHARE_OF_REQUEST = 0.03;
 
     private static final double MIN_MILLIS = 5;
 
-    /** A call is slow if it takes this many times the median of both samples together. */
+    /**
+     * A call is slow if it takes this many times the median of the current and the baseline calls
+     * together.
+     */
     private static final double SLOW_FACTOR = 3;
 
     private static final int MIN_SLOW_CALLS = 3;
@@ -72,7 +75,10 @@ final class TimeChange {
         }
     }
 
-    /** Returns the change in duration of an operation's pooled nodes, if it is significant. */
+    /**
+     * Returns the change in an operation's duration, if it is significant. The nodes must come from
+     * {@link OperationNodes#pooled}.
+     */
     static Optional<Difference> of(OperationNodes operation, Measure measure) {
         return find(operation, measure, true);
     }
@@ -125,8 +131,8 @@ final class TimeChange {
         List<Visit> slow = new ArrayList<>();
         double expected = 0;
         for (CallNode node : nodes.nodes()) {
-            // Take the threshold from both samples. One taken from the baseline alone would bias
-            // the test.
+            // Derive the threshold for slow calls from the current and the baseline durations
+            // together. One taken from the baseline alone would bias the test.
             double[] both = Doubles.concat(times(node, BASELINE), times(node, CURRENT));
             double limit = SLOW_FACTOR * Figures.median(both);
             Predicate<Visit> isSlow = visit -> measure.of(visit) > limit;
@@ -151,8 +157,9 @@ final class TimeChange {
     }
 
     /**
-     * Returns whether the change is confirmed. A rank test alone cannot confirm a change in a few
-     * calls, however large, so the ratios of the durations may back it up.
+     * Returns whether a change in duration is statistically significant. A rank test alone cannot
+     * confirm a change in a few calls, however large, so the ratios of the durations may back it
+     * up.
      */
     private boolean isConfirmed(RankScore test, double direction) {
         return test.confirms(direction, nodes.tests())
@@ -161,7 +168,8 @@ final class TimeChange {
     }
 
     /**
-     * Returns the difference, if it is large enough to matter to a request.
+     * Describes the change in duration; empty if it is below {@link #MIN_SHARE_OF_REQUEST} of a
+     * request's duration, or below both {@link #MIN_MILLIS} and that duration.
      *
      * @param share the share of the requests that the change affects
      * @param clarity from 0 to 1; higher for a larger ratio, since a tenfold figure is more likely

@@ -26,7 +26,10 @@ record Visit(WeightedTrace request, TraceCall calls) {
         return request.weight();
     }
 
-    /** Returns this visit merged with further calls of the same trace to the same node. */
+    /**
+     * Returns these calls added to further calls of the same trace to the same node of the call
+     * tree.
+     */
     Visit plus(TraceCall other) {
         TraceCall shown =
                 other.getCause() || (other.getOrigin() && !calls.getOrigin()) ? other : calls;
@@ -41,7 +44,10 @@ record Visit(WeightedTrace request, TraceCall calls) {
                         .build());
     }
 
-    /** Returns the visit with the median self time; empty if there are no visits. */
+    /**
+     * Returns the element with the median self time, as a typical example; empty if the list is
+     * empty.
+     */
     static Optional<Visit> typical(List<Visit> visits) {
         return typical(visits, Visit::selfMillis);
     }
@@ -58,14 +64,17 @@ record Visit(WeightedTrace request, TraceCall calls) {
         return calls.getOrigin();
     }
 
-    /** Returns whether an error that began in these calls is the cause of the request's outcome. */
+    /**
+     * Returns whether an error that began in these calls is why the request failed, was refused or
+     * was cancelled.
+     */
     boolean isCause() {
         return calls.getCause();
     }
 
     /**
-     * Returns whether an error that began in these calls caused the request's outcome, or may have
-     * because the outcome is undecided.
+     * Returns whether an error that began in these calls made the request fail, or may have because
+     * the trace does not show how the request ended.
      */
     boolean mayHarm() {
         return isCause() || (isOrigin() && request.outcome() == Outcome.UNDECIDED);

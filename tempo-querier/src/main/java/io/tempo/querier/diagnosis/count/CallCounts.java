@@ -33,9 +33,9 @@ public final class CallCounts {
      * @param service the full name of the service that sent the spans
      * @param call the call that the spans represent. If its target is empty, the spans are requests
      *     to the service: server spans, consumer spans, and roots that are not calls
-     * @param weight how many real spans each counted span represents. A negative weight cancels
-     *     calls that one fragment of a split trace counted as unanswered, but that another fragment
-     *     answers
+     * @param weight how many real spans each counted span represents. It is negative to subtract
+     *     calls that were counted as unanswered in one block, but whose callee span was found in
+     *     another
      */
     public record Group(String service, SpanType.Call call, double weight) {
         /**
@@ -46,7 +46,7 @@ public final class CallCounts {
         }
     }
 
-    /** Returns the histogram of span durations for each group. */
+    /** Returns the histogram of span durations for each {@link Group} of calls or requests. */
     public Map<Group, Histogram> groups() {
         return Collections.unmodifiableMap(groups);
     }
@@ -61,14 +61,16 @@ public final class CallCounts {
     }
 
     /**
-     * Returns a counter for spans of {@code rows}. Each span counts as {@code weight} stored spans.
+     * Returns a counter for spans of {@code rows}. Each span is counted {@code weight} times, to
+     * make up for traces that are not read.
      */
     Counter counter(TraceRows rows, double weight) {
         return new Counter(rows, weight);
     }
 
     /**
-     * Counts spans by their span type number, and looks up the histograms of each type only once.
+     * Counts spans by the number of their {@link SpanType}, and looks up the histograms of each
+     * type only once.
      */
     final class Counter {
         private final TraceRows rows;
@@ -114,12 +116,12 @@ public final class CallCounts {
     }
 
     /**
-     * Corrects the counts for calls whose caller and callee are in different fragments of a split
-     * trace, by the rules of {@link io.tempo.core.calls.Calls}. An orphan (a span whose parent is
-     * not in its fragment) that belongs to another service than its parent is counted as a call.
-     * The parent, which its own fragment counted as an unanswered call, is subtracted.
+     * Corrects the counts for calls whose caller and callee spans are stored in different blocks,
+     * by the rules of {@link io.tempo.core.calls.Calls}. A span whose parent is in another block
+     * and another service is counted as a call. That parent, which its own block counted as an
+     * unanswered call, is subtracted.
      *
-     * @param weight how many stored traces each joined trace represents
+     * @param weight how many stored traces each joined trace stands for
      */
     public void addLinks(FragmentJoin join, CountPlan plan, double weight) {
         Map<String, CallTarget> targets = new HashMap<>();
@@ -143,8 +145,8 @@ public final class CallCounts {
                 if (plan.covers(orphan.span().second())) {
                     addAnswer(parent.type(), isOpen ? target : null, orphan.span(), weight);
                     SpanType child = orphan.span().type();
-                    // A sidecar's single span is not a call in itself, unless the span names a
-                    // target.
+                    // A sidecar proxy's only span was counted as a call to an unknown target.
+                    // Subtract that call, now that the span turns out to answer another service.
                     if (child.call() != null
                             && child.call().target().equals(UNKNOWN)
                             && !child.service().equals(parent.type().service())) {

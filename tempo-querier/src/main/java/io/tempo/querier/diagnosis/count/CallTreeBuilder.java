@@ -30,10 +30,10 @@ import java.util.stream.IntStream;
  * index).
  *
  * <p>Spans with the same operation on the same path from the root are added up. For example, a loop
- * that runs one SQL query 50 times becomes one entry with a count of 50. Parents come before their
- * children. If a tree has more than {@link TraceDetails#MAX_CALLS} entries, the deepest are left
- * out. Only an entry in which an error began has a full span id; the other entries have a
- * {@linkplain SpanRows#shortId short id}.
+ * that runs one SQL query 50 times becomes one entry (a {@link TraceCall}) with a count of 50.
+ * Parents come before their children. If a tree has more than {@link TraceDetails#MAX_CALLS}
+ * entries, the deepest are left out. Only an entry in which an error began has a full span id; the
+ * other entries have a {@linkplain SpanRows#shortId short id}.
  */
 public final class CallTreeBuilder {
     private static final long SECOND = 1_000_000_000;
@@ -53,15 +53,15 @@ public final class CallTreeBuilder {
      * {@code row} of {@code rows}, and its spans begin at {@code firstSpan} in {@code spans}.
      */
     public record Fragment(TraceRows rows, int row, SpanRows spans, int firstSpan) {
-        /** Returns this fragment as a trace, for the case that the trace has no other fragments. */
+        /** Returns these spans as a whole trace, for a trace that has no spans in other blocks. */
         public CountedTrace asWhole() {
             return new WholeTrace(rows, row);
         }
     }
 
     /**
-     * Identifies an entry of the tree. {@code parent} is the index of the parent entry in {@code
-     * calls} plus one, or 0 for a root.
+     * Identifies a node of the call tree, which sums up the spans of one operation below one
+     * parent. {@code parent} is the parent's index in {@code calls} plus one, or 0 for a root.
      */
     private record Path(int parent, String service, String name, String peer, String callee) {}
 
@@ -87,7 +87,7 @@ public final class CallTreeBuilder {
 
     /**
      * Builds the call tree of a trace, and returns the trace in the form of a search result that
-     * has details but no spans.
+     * has the tree, the outcome and the errors, but no spans.
      */
     public static TraceMatch of(TraceId id, CountedTrace trace, List<Fragment> fragments) {
         CallTreeBuilder tree = new CallTreeBuilder(trace);
@@ -128,8 +128,8 @@ public final class CallTreeBuilder {
     }
 
     /**
-     * Attaches each span whose parent is not in its own fragment to that parent. If no fragment has
-     * the parent, the span becomes a child of the root, or a root if the trace has none.
+     * Attaches each span whose parent is not in the same block to that parent. If no block has the
+     * parent, the span becomes a child of the root, or a root if the trace has none.
      */
     private void linkOrphans() {
         nodes.sort(Comparator.comparingLong(node -> node.startNanos));
@@ -169,8 +169,8 @@ public final class CallTreeBuilder {
     }
 
     /**
-     * Adds a span to its entry of the tree. Returns false if it needs a new entry and the tree is
-     * full.
+     * Adds a span to the element of {@link #calls} for its operation and its parent. Returns false
+     * if that element would be new, and there are already {@link TraceDetails#MAX_CALLS}.
      */
     private boolean add(Node node) {
         SpanType type = node.type;

@@ -28,7 +28,9 @@ public record Count(double value, double estimated) {
         return new Count(value, Math.max(1, estimated));
     }
 
-    /** Returns whether at least half a request of this count is estimated. */
+    /**
+     * Returns whether this count is an estimate, which it is if {@link #estimated} is at least 0.5.
+     */
     public boolean isEstimate() {
         return estimated >= 0.5;
     }

@@ -15,9 +15,8 @@ import java.util.EnumSet;
 
 /**
  * A query that counts the spans of the selected traces: by operation if the plan asks for any kind
- * of counts, and by call if {@code withCalls} is set. The caller and the callee of a call may be in
- * different fragments of a split trace. So for calls the query also fetches the boundary spans, at
- * which fragments connect.
+ * of counts, and by caller and callee if {@code withCalls} is set. The two spans of a call may be
+ * stored in different blocks, so for calls the query also fetches the {@link BoundarySpan}s.
  *
  * @param parents see {@link OrphanSpans#parents}
  */

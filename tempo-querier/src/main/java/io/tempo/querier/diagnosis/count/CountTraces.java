@@ -14,11 +14,12 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A query that counts the selected traces that are not split, with their requests and errors. For
- * split traces it lists which fragments match which of the {@code tests}, so that the
- * query-frontend can decide whether the filter selects the joined trace.
+ * A query that counts the traces that pass the filter and lie wholly in one block, with their
+ * requests and errors. For a trace that may lie in several blocks, it lists which of the {@code
+ * tests} its spans in each block match, so that the query-frontend can apply the filter to the
+ * whole trace.
  *
- * @param choice the traces to count; which split traces it selects is not known yet
+ * @param choice the traces to count; its {@link SelectedTraces#selected} is not known yet
  * @param tests TraceQL searches; at most 30
  * @param withIds whether the result list includes the trace ids
  */
@@ -31,8 +32,8 @@ public record CountTraces(
     public static final int KEY = 0;
 
     /**
-     * The column of the result list in which bit {@code i} is set if the fragment matches test
-     * {@code i}.
+     * The column of the result list in which bit {@code i} is set if the trace's spans in this row
+     * group match element {@code i} of {@link #tests}.
      */
     public static final int PASSED = 1;
 

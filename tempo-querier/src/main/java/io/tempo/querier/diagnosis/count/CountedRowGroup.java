@@ -18,21 +18,23 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The data that a {@link RowsQuery} reads: one row group of a block, or one piece of the spans in
- * memory. It offers the rows of that data, which are summaries of each trace, error and span.
- * Methods throw {@link IOException} if the block cannot be read. Not thread-safe.
+ * The data that a {@link RowsQuery} reads: one row group of a block, or about ten seconds of the
+ * spans in memory. It offers the rows of that data, which are summaries of each trace, error and
+ * span. Methods throw {@link IOException} if the block cannot be read. Not thread-safe.
  */
 public interface CountedRowGroup {
-    /** Returns one row for each trace of this row group. */
+    /** Returns a summary of each trace of this row group. */
     TraceRows traces() throws IOException;
 
     /**
-     * Returns only the rows of the traces that have errors, which is faster than {@link #traces}.
+     * Returns only the summaries of the traces that have errors, which is faster than {@link
+     * #traces}.
      */
     TraceRows withErrors() throws IOException;
 
     /**
-     * Passes the span rows of the given traces to a visitor; see {@link RowGroupRows#readSpans}.
+     * Passes the {@link SpanRows} of the given traces to a visitor; see {@link
+     * RowGroupRows#readSpans}.
      */
     void readSpans(BitSet traces, Set<SpanRows.Page> pages, RowGroupRows.SpanVisitor visitor)
             throws IOException;
@@ -50,26 +52,29 @@ public interface CountedRowGroup {
     void addRoutes(SeriesList routes) throws IOException;
 
     /**
-     * Returns the numbers of the rows whose spans match a TraceQL search. Callers must not modify
-     * the result.
+     * Returns the row numbers of the traces whose spans match a TraceQL search. Callers must not
+     * modify the result.
      */
     BitSet matching(String query) throws IOException;
 
     /**
-     * Returns the span data of the given rows, from which ids can be read. The row numbers must
-     * ascend.
+     * Returns the full spans of the traces with the given row numbers, from which ids can be read.
+     * The numbers must ascend.
      */
     TraceTable table(int[] rows) throws IOException;
 
-    /** Returns the position of a row among all rows of its block, as a fraction from 0 to 1. */
+    /** Returns the position of a trace among all traces of its block, as a fraction from 0 to 1. */
     double positionOf(int row) throws IOException;
 
-    /** Returns the tenant's salt. The key of a trace is the hash of its id plus this salt. */
+    /**
+     * Returns a hash of the tenant. It is added to the hash of a trace id to form the trace's key,
+     * so that equal ids of different tenants stay apart.
+     */
     long salt();
 
     /**
-     * Returns the piece of spans in memory if its rows have not been built yet, and otherwise
-     * empty.
+     * If this row group is a batch of spans in memory whose summaries have not been built yet,
+     * returns that batch; otherwise empty.
      */
     Optional<LivePiece> unjudged();
 

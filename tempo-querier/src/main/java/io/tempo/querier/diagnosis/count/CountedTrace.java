@@ -13,10 +13,12 @@ import java.util.List;
  * is missing, the span that stands in for the root.
  */
 public interface CountedTrace {
-    /** Returns the table of rows that contains the fragment with the trace's top span. */
+    /**
+     * Returns the trace summaries of the row group that holds this trace's root (or topmost) span.
+     */
     TraceRows rows();
 
-    /** Returns the number, in {@link #rows}, of the fragment that has the trace's top span. */
+    /** Returns this trace's row number in {@link #rows}. */
     int row();
 
     Outcome outcome();
@@ -37,16 +39,16 @@ public interface CountedTrace {
     boolean isComplete();
 
     /**
-     * Returns whether the outcome and the errors are certain. They are a guess if the rows of a
-     * split trace lack details that only its full spans have.
+     * Returns whether the outcome and the errors are certain. They can be a guess if the trace is
+     * stored in several blocks, and only the summaries of its spans were read.
      */
     boolean isSure();
 
     int spanCount();
 
     /**
-     * Returns the route or operation that names the request when the top span is named only by an
-     * HTTP method, such as "GET"; otherwise null.
+     * If the root span is named only by an HTTP method, such as "GET", returns the type of the span
+     * below it whose route or operation names the request; otherwise null.
      */
     default SpanType name() {
         return rows().name(row());

@@ -24,8 +24,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Counts the errors of a set of traces by error key, and the traces with errors by their outcome.
- * Not thread-safe.
+ * Counts the errors of a set of traces by {@link ErrorKey}, and the traces with errors by their
+ * outcome. Not thread-safe.
  */
 public final class ErrorCounts {
     /**
@@ -37,8 +37,8 @@ public final class ErrorCounts {
     private static final int KEY_BYTES = 300;
 
     /**
-     * A sample must contain this many traces with an error before its count replaces an uncertain
-     * one.
+     * {@link #correctBy} replaces an uncertain count of an error only if the sample has at least
+     * this many traces with that error.
      */
     private static final int ENOUGH_SAMPLED = 30;
 
@@ -51,7 +51,7 @@ public final class ErrorCounts {
     private final Map<ErrorKey, Double> passedOn = new HashMap<>();
 
     /**
-     * Counts the traces in which every error is a call without a callee span, by the key of the
+     * Counts the traces whose errors are all in calls without a callee span, by the key of their
      * first error.
      */
     private final Map<ErrorKey, Double> withoutCallees = new HashMap<>();
@@ -71,8 +71,8 @@ public final class ErrorCounts {
     public record Key(ErrorKey error, boolean lacksCallee) {}
 
     /**
-     * Counts the errors of a trace that lie in the plan's time range. A trace counts once for each
-     * error key.
+     * Counts the errors of a trace that lie in the plan's time range. The trace counts once for
+     * each distinct error, and stands for {@code stored} stored traces.
      */
     void add(CountedTrace trace, List<ErrorRow> errors, double stored, CountPlan plan) {
         Set<ErrorKey> seen = errors.size() == 1 ? null : new HashSet<>();
@@ -151,9 +151,10 @@ public final class ErrorCounts {
     }
 
     /**
-     * Replaces uncertain counts with estimates from a sample of the same traces, where the sample
-     * has enough traces. This object has seen every error, but not the error-free fragments of
-     * split traces, which can change an outcome. The sample has seen all fragments of its traces.
+     * Replaces uncertain counts with estimates from a sample of the same traces, for errors with at
+     * least 30 sampled traces. This object has seen every error, but not the error-free spans that
+     * its traces have in other blocks, which can change an outcome. The sample has seen all spans
+     * of its traces.
      */
     public void correctBy(ErrorCounts sample) {
         sample.tallies.forEach(
@@ -171,7 +172,7 @@ public final class ErrorCounts {
         }
     }
 
-    /** Returns the tally of each error, as an unmodifiable map. */
+    /** Returns the counts and examples of each distinct error, as an unmodifiable map. */
     public Map<Key, ErrorTally> tallies() {
         return Collections.unmodifiableMap(tallies);
     }
@@ -187,7 +188,7 @@ public final class ErrorCounts {
         return totals.values().stream().anyMatch(Count::isEstimate) ? sum.marked() : sum;
     }
 
-    /** Returns how many traces with errors were actually read, without weights. */
+    /** Returns how many traces with errors were actually read, without scaling up for sampling. */
     public long traces() {
         return traces;
     }
@@ -215,7 +216,10 @@ public final class ErrorCounts {
         return totals.values().stream().mapToDouble(Count::value).sum() > (double) traces + 0.5;
     }
 
-    /** Returns whether there were too many distinct errors, so that some were counted together. */
+    /**
+     * Returns whether there were more than 4,000 distinct errors, so that some were counted
+     * together.
+     */
     public boolean isCut() {
         return isCut;
     }

@@ -49,16 +49,19 @@ final class ErrorJoin {
     private final boolean onlyErrors;
     private final OrphanParents boundarySpans;
 
-    /** The errors of all fragments, in the order of the fragments. */
+    /** The errors that the trace has in each block, in the order of {@link #fragments}. */
     private final List<ErrorRow> errors = new ArrayList<>();
 
     /**
-     * For each fragment, the index of its first error in {@code errors}. A last element holds the
-     * total.
+     * For each element of {@link #fragments}, the index of its first error in {@link #errors}. A
+     * last element holds the total.
      */
     private final int[] firstError;
 
-    /** Maps the index of an error that was only passed on to the index of the error below it. */
+    /**
+     * Maps an error that a span only passed on to the callee's error that caused it. Both are
+     * indexes in {@link #errors}.
+     */
     private final Map<Integer, Integer> passedOn = new HashMap<>();
 
     private Outcome outcome = Outcome.HANDLED;
@@ -91,8 +94,8 @@ final class ErrorJoin {
         }
         // A second root means that two traces share an id, or that spans were sent twice.
         isSure &= fragments.stream().skip(1).noneMatch(fragment -> fragment.top().isRoot());
-        // Orphans with the same parent in one fragment share a verdict, so only the longest is
-        // linked.
+        // Spans in one block that lack the same parent were classified together, so only the
+        // longest of them is linked to that parent.
         Map<List<Integer>, OrphanParents.Orphan> siblings = new LinkedHashMap<>();
         for (OrphanParents.Orphan orphan : boundarySpans.orphans()) {
             siblings.merge(
@@ -112,10 +115,13 @@ final class ErrorJoin {
                 : new JoinedTrace.Judgement(outcome, remaining, isComplete, isSure);
     }
 
-    /** Adds the logged exceptions whose spans are in other fragments to the remaining errors. */
+    /**
+     * Adds the exceptions from log records whose spans are stored in other blocks to the trace's
+     * errors in {@code remaining}.
+     */
     private void addLogged(List<ErrorRow> remaining) {
-        // An exception that one fragment regards as handled may explain or repeat an error in
-        // another fragment, so the result is then a guess.
+        // An exception that looks handled in one block may explain or repeat an error in another
+        // block, so the trace's outcome is then a guess.
         isSure &=
                 fragments.size() == 1
                         || remaining.size() == 1
@@ -156,8 +162,8 @@ final class ErrorJoin {
                 type.kind() == SpanKind.PRODUCER && !type.service().equals(span.type().service());
         boolean handsUp = span.reach() == Verdict.Reach.TOP && !isMessage;
         if (above >= 0) {
-            // A failed producer may only have passed on the error of its consumer, so the result is
-            // a guess.
+            // A failed producer may only have passed on the error of its consumer, so the trace's
+            // outcome is a guess.
             isSure &= !isMessage || below < 0;
             linkToOrigin(above, span, handsUp ? below : -1, dropped);
         } else if (handsUp) {
@@ -179,8 +185,9 @@ final class ErrorJoin {
     }
 
     /**
-     * Returns the index of the error that began in the span with the given short id, in any
-     * fragment but {@code ownFragment}; -1 if there is none.
+     * Returns the index in {@link #errors} of the error that began in the span with the given
+     * {@linkplain SpanRows#shortId short id}; -1 if there is none. The errors from the block of
+     * {@code ownFragment} are skipped.
      */
     private int originAt(int id, int ownFragment) {
         for (int error = 0; error < errors.size(); error++) {
@@ -193,9 +200,7 @@ final class ErrorJoin {
         return -1;
     }
 
-    /**
-     * Handles an orphan whose parent is in none of the fragments, which makes the trace incomplete.
-     */
+    /** Handles a span whose parent was found in no block, which makes the trace incomplete. */
     private void addLost(OrphanParents.Orphan orphan, int below) {
         isComplete = false;
         BoundarySpan span = orphan.span();
@@ -205,7 +210,7 @@ final class ErrorJoin {
         }
         isSure &= !onlyErrors;
         if (top.isRoot() && span.reach() != Verdict.Reach.CONSUMER) {
-            // The orphan is treated as a child of the root.
+            // The span whose parent is lost is treated as a child of the root.
             isSure &=
                     !top.hasError()
                             && top.reportsSuccess()
@@ -220,11 +225,11 @@ final class ErrorJoin {
     }
 
     /**
-     * Links an orphan to its parent, which has an error itself, and decides whether the parent only
+     * Links a span to its failed parent in another block, and decides whether the parent only
      * passed an error on.
      *
-     * @param above the index of the parent's error
-     * @param below the index of the error that the orphan passes up; -1 if there is none
+     * @param above the index of the parent's error in {@link #errors}
+     * @param below the index of the error that the span passes up; -1 if there is none
      */
     private void linkToOrigin(int above, BoundarySpan span, int below, Set<Integer> dropped) {
         ErrorRow own = errors.get(above).with(Verdict.Trait.LACKS_CALLEE, false);
@@ -276,8 +281,9 @@ final class ErrorJoin {
     }
 
     /**
-     * Clears the mark "lacks a route" from the errors in an orphan's fragment. Only a root span can
-     * refuse a request for that reason.
+     * Clears the flag "the request matches no route" from the errors in the block of a span whose
+     * parent is elsewhere. That block mistook the span for a root, and only a root can refuse a
+     * request for this reason.
      */
     private void giveRoute(OrphanParents.Orphan orphan) {
         for (int error = firstError[orphan.fragment()];
@@ -299,7 +305,7 @@ final class ErrorJoin {
 
     /**
      * Records a failure that is not passed up to the parent, such as a consumer's. It becomes the
-     * cause if the request has no other.
+     * cause of the request's failure if none is known yet.
      */
     private void addLaterCause(OrphanParents.Orphan orphan, int below) {
         boolean hasRootCause =
@@ -310,8 +316,8 @@ final class ErrorJoin {
     }
 
     /**
-     * Returns whether the same consumer operation occurs in several fragments. The message may then
-     * have been retried, and a later attempt may have succeeded.
+     * Returns whether the same consumer operation occurs in several of the trace's blocks. The
+     * message may then have been retried, and a later attempt may have succeeded.
      */
     private boolean repeatsAMessage() {
         Map<List<String>, Integer> fragmentOf = new HashMap<>();

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Collects the figures of one error: the requests that have it, by outcome and by time step, the
- * values of its fields, and a few examples. Not thread-safe.
+ * Collects the statistics of one distinct error: the requests that have it, by outcome and by time
+ * step, the values of its fields, and a few examples. Not thread-safe.
  */
 public final class ErrorTally {
     private static final int MAX_EXAMPLES = 3;
@@ -63,7 +63,10 @@ public final class ErrorTally {
     private final Map<Outcome, Count> outcomes = new EnumMap<>(Outcome.class);
     private final Map<Field, ValueCounts> values = new EnumMap<>(Field.class);
 
-    /** For each time step, two sums: the requests (with sampling weights) and the stored traces. */
+    /**
+     * For each time step, two sums: the requests with the error, scaled up for sampling before
+     * storage, and the stored traces with it.
+     */
     private final Map<Integer, double[]> steps = new HashMap<>();
 
     /**
@@ -90,7 +93,10 @@ public final class ErrorTally {
         return fields;
     }
 
-    /** Counts one error of a trace. The trace represents {@code stored} stored traces. */
+    /**
+     * Counts one error of a trace. The trace stands for {@code stored} stored traces, which is more
+     * than 1 if only a sample is read.
+     */
     void add(CountedTrace trace, ErrorRow error, double stored, boolean isExact, int step) {
         double weight = stored * error.adjustedCount();
         outcomes.merge(effectOf(error, trace.outcome()), Count.of(weight, isExact), Count::plus);
@@ -143,8 +149,8 @@ public final class ErrorTally {
     }
 
     /**
-     * Adds an example, and then keeps only the newest examples overall and the newest one of each
-     * recent root operation.
+     * Adds an example, and then keeps only the {@link #MAX_EXAMPLES} newest, and the newest one for
+     * each of the {@link #MAX_ROOT_EXAMPLES} most recent root operations.
      */
     private void add(Example example) {
         int position = examples.size();
@@ -196,7 +202,9 @@ public final class ErrorTally {
         return outcomes.getOrDefault(effect, Count.NONE);
     }
 
-    /** Returns how many traces with this error were actually read, without weights. */
+    /**
+     * Returns how many traces with this error were actually read, without scaling up for sampling.
+     */
     public long traces() {
         return traces;
     }

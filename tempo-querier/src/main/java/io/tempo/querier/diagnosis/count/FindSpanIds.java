@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A query that reads the full ids of a few spans from their blocks, because the index rows hold
- * only shortened span ids.
+ * A query that reads the full ids of a few spans from their blocks, because the span summaries in a
+ * block's index hold only shortened span ids.
  *
  * @param traces the keys of the traces that contain the spans
  * @param spans the {@linkplain OrphanSpans#keyOf keys} of the spans
@@ -22,7 +22,8 @@ import java.util.stream.IntStream;
 public record FindSpanIds(TraceRange extent, HashIndex traces, HashIndex spans)
         implements RowsQuery {
     /**
-     * The column of the result list that holds the span's key. The next columns hold its full ids.
+     * The column of the result list that holds the span's {@linkplain OrphanSpans#keyOf key}. The
+     * next columns hold its full span id and trace id.
      */
     public static final int KEY = 0;
 

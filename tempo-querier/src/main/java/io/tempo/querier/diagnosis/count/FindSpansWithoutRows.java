@@ -4,12 +4,12 @@ import io.tempo.core.counts.CountPlan;
 import io.tempo.core.index.file.PageOutput;
 
 /**
- * A query that lists the pieces of spans in memory whose rows (summaries for the diagnosis) have
+ * A query that lists the batches of spans in memory whose summaries for the diagnosis ("rows") have
  * not been built yet. It does not build them.
  */
 public record FindSpansWithoutRows() implements RowsQuery {
     /**
-     * The column of the result list that holds a piece's number of spans. The column {@link
+     * The column of the result list that holds the number of spans in a batch. The column {@link
      * #ARRIVAL} holds when its first span arrived, in Unix milliseconds.
      */
     public static final int SPANS = 0;

@@ -11,36 +11,40 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Groups the fragments of split traces by trace key. A fragment consists of the spans that a trace
- * has in one block or segment. The join numbers its traces from 0, and needs three ints for each
- * fragment. Immutable.
+ * Finds the fragments that belong to the same trace, by a hash of its id and tenant. A fragment
+ * consists of the spans that a trace has in one block or segment. The join numbers its traces from
+ * 0, and needs three ints for each fragment. Immutable.
  */
 public final class FragmentJoin {
     private final List<SourceRows> sources;
     private final HashIndex keys;
 
     /**
-     * With {@code fragmentBefore}, a linked list of each trace's fragments: this array has the last
-     * fragment of each trace, and that one has each fragment's predecessor, or -1.
+     * With {@code fragmentBefore}, a linked list of each trace's fragments (its parts in different
+     * blocks): this array has the last fragment of each trace, and that one has each fragment's
+     * predecessor, or -1.
      */
     private final int[] lastFragment;
 
     private final int[] fragmentBefore;
 
-    /** For each fragment, the index of its source. {@code rowOf} has its row in that source. */
+    /**
+     * For each fragment (the part of a trace in one block), the index in {@link #sources} of the
+     * job result that has it. {@code rowOf} has its row in that result.
+     */
     private final int[] sourceOf;
 
     private final int[] rowOf;
 
     /**
-     * The fragments that one job has found.
+     * The summaries that one job has returned for traces that may have spans in other blocks too.
      *
      * @param source the key of the block, segment or partition that the job read
      * @param salt see {@link CountedRowGroup#salt}
      */
     public record SourceRows(Object source, long salt, TraceRows rows) {}
 
-    /** One fragment of a trace, given as a row of a source. */
+    /** The part of a trace that one block or segment holds, given as a row in a job's result. */
     public record Fragment(SourceRows source, int row) {
         TraceRows rows() {
             return source.rows;
@@ -55,7 +59,7 @@ public final class FragmentJoin {
         }
     }
 
-    /** Groups the fragments of the given sources by trace. */
+    /** Groups the rows of all job results by the trace that they belong to. */
     public FragmentJoin(List<SourceRows> sources) {
         this.sources = List.copyOf(sources);
         int fragments = sources.stream().mapToInt(source -> source.rows.size()).sum();
@@ -84,17 +88,20 @@ public final class FragmentJoin {
         return keys.size();
     }
 
-    /** Returns the key of the trace with the given number. */
+    /** Returns the key (a hash of id and tenant) of the trace with the given number. */
     public long key(int trace) {
         return keys.hash(trace);
     }
 
-    /** Returns the number of the trace with the given key; -1 if the join has no fragment of it. */
+    /**
+     * Returns the number of the trace with the given key (a hash of id and tenant); -1 if no job
+     * returned that trace.
+     */
     public int find(long key) {
         return keys.find(key);
     }
 
-    /** Returns the numbers of the traces that have an error in any fragment. */
+    /** Returns the numbers of the traces that have an error in any of their blocks. */
     public BitSet withErrors() {
         BitSet traces = new BitSet();
         for (SourceRows source : sources) {
@@ -107,12 +114,15 @@ public final class FragmentJoin {
         return traces;
     }
 
-    /** Returns whether a trace has more than one fragment. */
+    /** Returns whether a trace was found in more than one block or segment. */
     public boolean isSplit(int trace) {
         return fragmentBefore[lastFragment[trace]] >= 0;
     }
 
-    /** Returns the fragments of a trace. The fragment with the trace's top span comes first. */
+    /**
+     * Returns the parts of a trace, one for each block or segment. The part with the root (or
+     * topmost) span comes first.
+     */
     public List<Fragment> fragments(int trace) {
         List<Fragment> fragments = new ArrayList<>(2);
         for (int fragment = lastFragment[trace];
@@ -129,9 +139,10 @@ public final class FragmentJoin {
     }
 
     /**
-     * Returns whether {@code one} is more likely than {@code other} to hold the top of the trace. A
-     * fragment with the root ranks highest, and one with only logged exceptions lowest. Otherwise
-     * the earlier fragment wins, then one that is not a consumer, then the longer.
+     * Of two parts of a trace, returns whether {@code one} is more likely than {@code other} to
+     * hold its topmost span. A part with the root ranks highest, and one with only logged
+     * exceptions lowest. Otherwise the earlier part wins, then one that is not a consumer, then the
+     * longer.
      */
     private static boolean isAbove(Fragment one, Fragment other) {
         if (one.isOnlyLogged() != other.isOnlyLogged()) {

@@ -21,10 +21,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A trace that was put together from the index rows of its fragments (its spans in different blocks
- * or segments).
+ * A trace that is stored in several blocks or segments, put together from the summaries in their
+ * indexes.
  *
- * @param fragments the fragment with the top span comes first
+ * @param fragments the part of the trace in each block; the one with the root (or topmost) span
+ *     comes first
  */
 public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judgement)
         implements CountedTrace {
@@ -42,18 +43,19 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
                 new Judgement(Outcome.NO_ERRORS, List.of(), true, true);
 
         /**
-         * Finds the outcome of a trace with errors from the fragments that {@link ReadFragments}
-         * has fetched.
+         * Finds the outcome of a trace with errors by combining the summaries that {@link
+         * ReadFragments} has fetched from each of its blocks.
          *
-         * @param onlyErrors whether the fragments without errors were left out
+         * @param onlyErrors whether the blocks in which the trace has no error were left out
          */
         public static Judgement of(List<FragmentJoin.Fragment> fragments, boolean onlyErrors) {
             return new ErrorJoin(fragments, onlyErrors).judge();
         }
 
         /**
-         * Returns a certain result to replace this guess, from the details that a search with
-         * {@code DetailsHint.ERRORS} has computed from the trace's full spans.
+         * Returns the trace's exact outcome and errors, as a search with {@code DetailsHint.ERRORS}
+         * has found them in its full spans. They replace this object's, which were inferred from
+         * the summaries of its blocks.
          */
         public Judgement by(TraceId id, TraceDetails details) {
             return new Judgement(
@@ -104,8 +106,8 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     }
 
     /**
-     * A split trace is background work only if its top fragment is, and all its other fragments
-     * begin with client spans of the same service.
+     * A trace in several blocks is background work only if the part with its root is, and all other
+     * parts begin with client spans of the same service.
      */
     @Override
     public boolean isBackground() {
@@ -141,8 +143,8 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
 
     /**
      * A proxy may name its span only by the HTTP method, while the span with the route is in
-     * another fragment. The name then comes from the fragment that is probably nearest to the top:
-     * the longest one, preferring those that begin with a server span.
+     * another block. The name then comes from the part of the trace that is probably nearest to the
+     * root: the longest one, preferring those that begin with a server span.
      */
     @Override
     public SpanType name() {
@@ -170,21 +172,19 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
                 .orElse(0);
     }
 
-    /** Returns whether any fragment of this trace overlaps the time range. */
+    /** Returns whether this trace's spans in any one block overlap the time range. */
     public boolean isIn(TraceRange extent) {
         return fragments.stream().anyMatch(fragment -> extent.has(fragment.rows(), fragment.row()));
     }
 
-    /**
-     * Returns the keys of the sources (blocks, segments or partitions) that hold fragments of this
-     * trace.
-     */
+    /** Returns the keys of the blocks, segments or partitions that hold spans of this trace. */
     public List<Object> sources() {
         return fragments.stream().map(fragment -> fragment.source().source()).distinct().toList();
     }
 
     /**
-     * Returns the errors of all fragments, including those that the join dropped as only passed on.
+     * Returns the errors that each block found in this trace, including those that turned out to be
+     * only passed on from a span in another block.
      */
     public Stream<ErrorRow> errorsOfFragments() {
         return fragments.stream()

@@ -21,19 +21,23 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * A query that lists a sample of the selected traces that pass a {@link Test}, so that a search can
- * then read their attributes. If trace ids are random, it takes the first such traces of each row
- * group. These are neighbours in the block, so their attributes lie on few Parquet pages.
+ * A query that lists a sample of the traces that pass both the diagnosis's filter and a {@link
+ * Test}, so that a search can then read their attributes. If trace ids are random, it takes the
+ * first such traces of each row group. These are neighbours in the block, so their attributes lie
+ * on few Parquet pages.
  *
  * @param wanted the hashes that the test looks for
- * @param excluded the {@linkplain #hashOf(ErrorKey) hashes} of errors that a listed fragment must
- *     not have
+ * @param excluded the {@linkplain #hashOf(ErrorKey) hashes} of errors that a listed trace must not
+ *     have in the same row group
  * @param limit the most traces to list from each row group
  */
 public record ListMatchingTraces(
         SelectedTraces choice, Test test, HashIndex wanted, HashIndex excluded, int limit)
         implements RowsQuery {
-    /** The column of the result list that holds the trace key. The next two hold the trace id. */
+    /**
+     * The column of the result list that holds the trace key, a hash of the trace id and tenant.
+     * The next two hold the trace id.
+     */
     public static final int KEY = 0;
 
     public static final int ID_HIGH = 1;
@@ -48,12 +52,16 @@ public record ListMatchingTraces(
     public static final int ROW = 4;
 
     /**
-     * The column with the sampling weight of the trace's first error, or else of its top span, as
-     * the bits of a double.
+     * The column with how many real requests the trace stands for because of sampling before
+     * storage, as the bits of a double. It is taken from the trace's first error, or else from its
+     * root.
      */
     public static final int ADJUSTED_COUNT = 5;
 
-    /** What a trace, or a fragment of one, must contain to be listed. */
+    /**
+     * What a trace must contain, within one row group, to be listed. The hashes to look for are in
+     * {@link ListMatchingTraces#wanted}.
+     */
     public enum Test {
         /**
          * A span of a wanted operation, hashed by {@link ListMatchingTraces#hashOf(String,
@@ -66,7 +74,10 @@ public record ListMatchingTraces(
         SERVICE,
         /** A wanted error, hashed by {@link ListMatchingTraces#hashOf(ErrorKey)}. */
         ERROR,
-        /** A wanted trace key. With this test, the result list has no trace ids. */
+        /**
+         * A wanted trace, given by its key, a hash of its id and tenant. With this test, the result
+         * list has no trace ids.
+         */
         KEY
     }
 

@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.util.function.IntPredicate;
 
 /**
- * A query that lists the orphans: spans whose parent is not in the same block or segment. It finds
- * the traces that may be split, since each split trace has an orphan.
+ * A query that lists the orphans: spans whose parent is not in the same block or segment. This
+ * finds the traces that may be stored in several blocks, since each of them has an orphan.
  *
  * @param withRoots whether to list root spans too, with a parent id of 0, so that duplicates can be
  *     detected
@@ -29,7 +29,10 @@ public record ListOrphans(TraceRange extent, boolean withRoots) implements RowsQ
     static final int HAS_ERRORS = 3;
     static final int HAS_RANDOM_ID = 4;
 
-    /** The column with the orphan's own id if roots are listed too, and otherwise 0. */
+    /**
+     * The column with the id of the span whose parent is missing, if {@link #withRoots} is set;
+     * otherwise 0.
+     */
     static final int ID = 5;
 
     @Override

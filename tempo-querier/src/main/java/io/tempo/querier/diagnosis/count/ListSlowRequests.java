@@ -19,12 +19,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A query that lists the selected traces in which a request to a route was slow. For each such
- * trace, {@link RowsResult#fragments} has the trace's row, and the row with the same number in
- * {@link RowsResult#list} describes its slowest request.
+ * A query that lists the traces that pass the filter, and in which a request to a route was slow.
+ * For each such trace, {@link RowsResult#fragments} has the trace's row, and the row with the same
+ * number in {@link RowsResult#list} describes its slowest request.
  *
- * @param slowBuckets for each {@linkplain SeriesKey#pooled pooled} series, the lowest bucket that
- *     counts as slow
+ * @param slowBuckets for each time series to test, the lowest {@linkplain RouteSeries#bucketOf
+ *     duration bucket} that counts as slow. The keys have no deployment and sampling weight
  */
 public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> slowBuckets)
         implements RowsQuery {
@@ -33,14 +33,14 @@ public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> sl
     public static final int SECOND = 0;
 
     /**
-     * The column with the microseconds that the request spent in the slow series, such as in one
-     * dependency.
+     * The column with the microseconds that the request spent in the place where it was slow, such
+     * as in one dependency.
      */
     public static final int MICROS = 1;
 
     /**
-     * The column with the short id of the span that contributed most to {@link #MICROS}. The next
-     * columns hold its type and duration.
+     * The column with the {@linkplain SpanRows#shortId short id} of the span that contributed most
+     * to {@link #MICROS}. The next columns hold its type and duration.
      */
     public static final int SPAN_ID = 2;
 
@@ -66,7 +66,10 @@ public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> sl
         private final RouteWalk walk;
         private final List<Integer> buckets = new ArrayList<>();
 
-        /** For each span type, whether its service has a slow series; null until first needed. */
+        /**
+         * For each span type, whether its service occurs in {@link #slowBuckets}; null until first
+         * needed.
+         */
         private final Boolean[] isSuspect;
 
         private final Set<String> services =

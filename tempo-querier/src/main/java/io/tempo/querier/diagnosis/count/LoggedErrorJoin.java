@@ -12,9 +12,9 @@ import io.tempo.core.traceql.SpanKind;
 import java.util.List;
 
 /**
- * Guesses how a logged exception changes the errors of a split trace, when the span that logged it
- * is in another fragment. The index rows cannot tell for certain, so the guess is used only when
- * there are too many such traces to read their spans.
+ * Guesses how an exception from a log record changes the errors of a trace, when the span that
+ * logged it is stored in another block. The summaries in the indexes cannot tell for certain, so
+ * the guess is used only when there are too many such traces to read their spans.
  */
 final class LoggedErrorJoin {
 
@@ -62,8 +62,8 @@ final class LoggedErrorJoin {
     }
 
     /**
-     * Returns a handled error for an exception that was logged in a span. The rows lack the span's
-     * full id, so the error gets the id of the exception.
+     * Returns a handled error for an exception that was logged in a span. The summaries in the
+     * index lack the span's full id, so the error gets the id of the exception.
      */
     private static ErrorRow handledIn(SpanType span, ErrorRow logged) {
         TraceCause fields =

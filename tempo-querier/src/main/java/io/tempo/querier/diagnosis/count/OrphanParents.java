@@ -10,8 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds the parents of the orphans of one split trace. An orphan is a span whose parent is not in
- * its own fragment. The parent is looked up among the boundary spans of the other fragments.
+ * For one trace that is stored in several blocks, finds the parent of each orphan: a span whose
+ * parent is not in the same block. The parent is looked up among the {@link BoundarySpan}s of the
+ * other blocks.
  */
 final class OrphanParents {
     /** Up to this many candidate parents are searched linearly; more are indexed by id. */
@@ -23,8 +24,8 @@ final class OrphanParents {
     private final ListMultimap<Integer, Orphan> byId;
 
     /**
-     * A boundary span (an orphan or a candidate parent), with the index of its fragment in the
-     * trace.
+     * A span whose parent is in another block, or which may be the parent of such a span. {@code
+     * fragment} numbers the trace's blocks.
      */
     record Orphan(int fragment, BoundarySpan span) {}
 
@@ -44,21 +45,22 @@ final class OrphanParents {
     }
 
     /**
-     * Returns the logged exceptions whose span is not in their own fragment. {@link #orphans} does
-     * not include them.
+     * Returns the exceptions from log records whose span is not in the same block. {@link #orphans}
+     * does not include them.
      */
     List<Orphan> logged() {
         return logged;
     }
 
     /**
-     * Returns the candidate parents. For a trace with errors, the list also has its consumer spans.
+     * Returns the spans that may have a child in another block. For a trace with errors, the list
+     * also has its consumer spans.
      */
     List<Orphan> spans() {
         return parents;
     }
 
-    /** Returns the parent of an orphan; null if no other fragment has it. */
+    /** Returns the parent of a span from one of the trace's other blocks; null if none has it. */
     BoundarySpan parentOf(Orphan orphan) {
         boolean isServer = orphan.span.type().kind() == SpanKind.SERVER;
         // In Zipkin's model, a client span and its server span share one span id.

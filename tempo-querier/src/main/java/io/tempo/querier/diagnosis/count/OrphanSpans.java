@@ -8,10 +8,11 @@ import java.util.List;
 
 /**
  * Summarizes the results of {@link ListOrphans} as Bloom filters that identify the traces that may
- * be split. An orphan is a span whose parent is not in the same block or segment.
+ * be stored in several blocks. An orphan is a span whose parent is not in the same block or
+ * segment.
  *
  * @param traces the keys of the traces that have an orphan
- * @param withErrors the keys of the traces that have an error in a fragment with an orphan
+ * @param withErrors the keys of the traces that have an error in the same block as an orphan
  * @param parents the {@link #keyOf key} of each span that may be the parent of an orphan
  * @param haveRandomIds whether nearly all orphans come from blocks with {@linkplain
  *     CountedRowGroup#hasRandomIds random trace ids}
@@ -76,7 +77,10 @@ public record OrphanSpans(
         }
     }
 
-    /** Returns the key of a span, computed from the key of its trace and the short span id. */
+    /**
+     * Returns a hash that identifies a span, from the hash of its trace id and tenant, and its
+     * 32-bit short id.
+     */
     public static long keyOf(long trace, int span) {
         return trace + TraceOrder.mix(span);
     }

@@ -11,9 +11,9 @@ import java.util.BitSet;
 import java.util.EnumSet;
 
 /**
- * A query that fetches the rows of all fragments of the traces that may be split. The outcome of a
- * trace with errors depends on the spans at which its fragments connect, and on its consumer spans.
- * For such traces, the query returns these spans too, as boundary spans.
+ * A query that fetches each block's summary of the traces that may be stored in several blocks. The
+ * outcome of such a trace with errors depends on the spans whose children are in other blocks, and
+ * on its consumer spans. So the query returns these spans too, as {@link BoundarySpan}s.
  *
  * @param split see {@link OrphanSpans#traces}
  * @param withErrors see {@link OrphanSpans#withErrors}

@@ -26,7 +26,7 @@ public sealed interface RowsQuery
     /** Returns the time range and the share of the traces that this query reads. */
     TraceRange extent();
 
-    /** Runs this query on one row group, and adds the findings to the job's result. */
+    /** Runs this query on one row group, and adds what it finds to the job's result. */
     void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException;
 
     /** Writes the fields of this query, for {@link #toBytes}. */

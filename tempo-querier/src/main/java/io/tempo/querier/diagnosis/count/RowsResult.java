@@ -17,7 +17,7 @@ import java.nio.ByteBuffer;
  * The result of one job of a {@link RowsQuery}. Each kind of query fills some of the fields and
  * leaves the others empty. Callers must not modify the fields.
  *
- * @param fragments the rows of traces, or of fragments of split traces
+ * @param fragments the summaries of traces, each limited to its spans in one row group
  * @param spans the span rows of all {@code fragments}, in the same order
  * @param list a table of numbers whose columns the query defines
  */
@@ -91,7 +91,10 @@ public record RowsResult(
         private CountTable countTable = new CountTable(CountPlan.ofAllTimes());
         private SeriesList routes = new SeriesList(RouteSeries.STEP_SECONDS, RouteSeries.MAX_CELLS);
 
-        /** Returns the list to which route series are added. Every call must pass the same step. */
+        /**
+         * Returns the list to which the job adds the time series of routes. Every call must pass
+         * the same step.
+         */
         SeriesList routes(int stepSeconds) {
             routes =
                     routes.stepSeconds() == stepSeconds

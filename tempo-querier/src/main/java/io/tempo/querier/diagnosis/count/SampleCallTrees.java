@@ -15,26 +15,26 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A query that samples the selected traces and fetches their span rows, from which call trees are
- * built. If trace ids are random, it takes the traces with the lowest ids, which are neighbours in
- * a block and so are cheap to read.
+ * A query that samples the traces that pass the filter, and fetches their {@link SpanRows}, from
+ * which call trees are built. If trace ids are random, it takes the traces with the lowest ids,
+ * which are neighbours in a block and so are cheap to read.
  *
- * @param split the keys of the split traces to fetch. The query-frontend samples these; jobs sample
- *     only traces that are not split
+ * @param split the keys of the traces to fetch that are stored in several blocks. The
+ *     query-frontend samples these; jobs sample only the other traces
  */
 public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIndex split)
         implements RowsQuery {
     /**
      * The column of the result list with the upper half of the trace id. The list has one row for
-     * each fragment in the result.
+     * each row of {@link RowsResult#fragments}.
      */
     public static final int ID_HIGH = 0;
 
     public static final int ID_LOW = 1;
 
     /**
-     * A row group needs this many rows to be sampled by lowest id. With fewer, the ids cannot be
-     * tested for randomness, and all spans lie on a few pages anyway.
+     * A row group needs this many traces for those with the lowest ids to be taken as its sample.
+     * With fewer, the ids cannot be tested for randomness, and all spans lie on a few pages anyway.
      */
     static final int LEAST_SORTED_ROWS = 256;
 

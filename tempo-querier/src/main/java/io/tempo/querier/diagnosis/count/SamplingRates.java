@@ -16,16 +16,17 @@ import java.util.Map;
  */
 public record SamplingRates(Map<Long, Double> byStratum) {
     /**
-     * The id of the pool of unlisted strata without errors. It cannot collide with the id of a
-     * stratum, which is a 32-bit hash shifted by one bit.
+     * The id under which the traces without errors are sampled together if their root operation has
+     * no sampling rate of its own. It cannot collide with an id from {@link
+     * StratumSizes#stratumOf}, which is a 32-bit hash shifted by one bit.
      */
     public static final long OTHER_ROOTS = 1L << 40;
 
     public static final long OTHER_ERRORS = OTHER_ROOTS | 1;
 
     /**
-     * Returns the id under which a stratum is sampled: its own if it has a rate, and otherwise its
-     * pool's.
+     * Returns the id whose sampling rate applies to a group of traces: the group's own id if it has
+     * a rate, and otherwise {@link #OTHER_ERRORS} or {@link #OTHER_ROOTS}.
      */
     public long drawnAs(long stratum) {
         if (byStratum.containsKey(stratum)) {
@@ -35,8 +36,8 @@ public record SamplingRates(Map<Long, Double> byStratum) {
     }
 
     /**
-     * Returns whether a trace is sampled: its sampling hash, from 0 to 1, must be below the rate of
-     * its stratum.
+     * Returns whether a trace is sampled: {@code samplingHash}, a pseudo-random number from 0 to 1,
+     * must be below the rate for the trace's first error or root operation.
      */
     public boolean draws(CountedTrace trace, double samplingHash) {
         return samplingHash

@@ -10,9 +10,9 @@ import java.util.BitSet;
 import java.util.function.IntPredicate;
 
 /**
- * Tells jobs which traces a diagnosis covers. A job tests the filter itself on a trace that is not
- * split. For traces that may be split, the query-frontend has already decided, and lists the
- * selected ones.
+ * Tells jobs which traces a diagnosis covers. A job tests the filter itself on a trace that lies
+ * wholly in one block. For a <em>split</em> trace, which may be stored in several blocks, the
+ * query-frontend has already tested the filter, and lists the traces that passed.
  *
  * @param filter a TraceQL search; "" selects all traces
  * @param split the keys of all traces that may be split
@@ -36,23 +36,27 @@ public record SelectedTraces(
         return new SelectedTraces(extent.during(start, end), filter, split, selected, splitWeight);
     }
 
-    /** Returns whether the filter selects the split trace with the given key. */
+    /**
+     * Returns whether a trace that may be stored in several blocks has passed the filter. {@code
+     * key} is the hash of its id and tenant.
+     */
     public boolean selects(long key) {
         return filter.isEmpty() || selected.find(key) >= 0;
     }
 
     /**
-     * The rows of one row group, divided into two sets of row numbers.
+     * The traces of one row group, divided into two sets of row numbers.
      *
-     * @param whole the selected traces that are not split and overlap the time range
-     * @param fragments the fragments of traces that may be split, including fragments near the time
+     * @param whole the traces that have all their spans here, pass the filter and overlap the time
      *     range
+     * @param fragments the traces that may have spans in other blocks too, including those just
+     *     outside the time range
      */
     record Rows(TraceRows traces, BitSet whole, BitSet fragments) {}
 
     /**
-     * Returns the selected unsplit traces of a row group, and all its fragments of split traces,
-     * selected or not.
+     * Returns the traces of a row group that have all their spans there and pass the filter, and
+     * apart from them all traces that may have spans in other blocks too.
      */
     Rows divide(CountedRowGroup source) throws IOException {
         TraceRows rows = extent.rowsOf(source);
@@ -64,8 +68,8 @@ public record SelectedTraces(
             if (!isRead.test(row)) {
                 continue;
             }
-            // Check the row's own orphans too, since one may have arrived after the split traces
-            // were listed.
+            // Also check for spans whose parent is missing, since one may have arrived after the
+            // Bloom filter "split" was built.
             if (rows.hasBoundarySpans(row)
                     || (!split.isEmpty() && split.mayHave(rows.hash(row) + salt))) {
                 fragments.set(row);
@@ -80,8 +84,8 @@ public record SelectedTraces(
     }
 
     /**
-     * Returns the selected unsplit traces of a row group, and its fragments of the selected split
-     * traces.
+     * Returns the traces of a row group that pass the filter, divided by whether they may have
+     * spans in other blocks too.
      */
     Rows select(CountedRowGroup source) throws IOException {
         Rows rows = divide(source);

@@ -25,8 +25,8 @@ public final class StratumSizes {
     private double spans;
 
     /**
-     * Returns the stratum of a trace: that of its first error, or else that of its top span's
-     * operation.
+     * Returns the id of the group (stratum) in which a trace is sampled: a hash of its first error,
+     * or else of its root operation.
      */
     public static long stratumOf(SpanType top, List<ErrorRow> errors) {
         return errors.isEmpty()
@@ -35,14 +35,14 @@ public final class StratumSizes {
     }
 
     /**
-     * Returns the stratum of the traces whose first error has the given key. The message is
-     * ignored.
+     * Returns the id of the group (stratum) in which the traces with the given first error are
+     * sampled. The error's message is ignored.
      */
     public static long stratumOf(ErrorKey key) {
         return (long) ListMatchingTraces.hashOf(key.withOtherMessages()) << 1 | 1;
     }
 
-    /** Returns whether the traces of a stratum have errors. */
+    /** Returns whether an id from {@link #stratumOf} stands for traces with an error. */
     public static boolean hasErrors(long stratum) {
         return (stratum & 1) == 1;
     }
@@ -64,7 +64,10 @@ public final class StratumSizes {
         spans += other.spans;
     }
 
-    /** Returns the number of stored traces in each stratum. */
+    /**
+     * Returns the number of stored traces for each first error or root operation, by its
+     * {@linkplain #stratumOf id}.
+     */
     public Map<Long, Double> byStratum() {
         Map<Long, Double> counts = new LinkedHashMap<>();
         for (int number = 0; number < strata.size(); number++) {
@@ -73,7 +76,7 @@ public final class StratumSizes {
         return counts;
     }
 
-    /** Returns the number of stored traces in all strata together. */
+    /** Returns the number of all counted traces. */
     public double traces() {
         return Arrays.stream(traces).sum();
     }

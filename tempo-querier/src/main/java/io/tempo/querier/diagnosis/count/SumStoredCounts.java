@@ -7,8 +7,8 @@ import io.tempo.core.index.file.PageOutput;
 import java.io.IOException;
 
 /**
- * A query that adds up the precomputed counts that blocks have stored. Split traces are not joined,
- * so each fragment of such a trace is counted separately.
+ * A query that adds up the precomputed counts that blocks have stored. A trace that is stored in
+ * several blocks is counted in each of them.
  */
 public record SumStoredCounts(CountPlan plan) implements RowsQuery {
     @Override

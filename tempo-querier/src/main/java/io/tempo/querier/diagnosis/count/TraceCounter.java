@@ -13,7 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Counts traces, requests and errors, limited to the kinds that the count table's plan asks for.
+ * Counts traces, requests and errors, as far as the {@link CountPlan} of the table asks for each.
  * Not thread-safe.
  */
 public final class TraceCounter {
@@ -27,13 +27,17 @@ public final class TraceCounter {
     private final boolean countsRequests;
     private final boolean countsErrors;
 
-    // Caches the tallies for the most recent weight, since nearly all traces have the same weight.
+    // Caches the counters for the most recent sampling weight, since nearly all traces have the
+    // same weight.
     private final Tally[] requests = new Tally[4 * OUTCOMES];
     private double requestWeight;
     private Tally traces;
     private double traceWeight;
 
-    /** Creates a counter that adds to the given table, error counts and stratum sizes. */
+    /**
+     * Creates a counter that adds traces and requests to {@code countTable}, errors to {@code
+     * errors}, and the traces of each error or root operation to {@code strata}.
+     */
     public TraceCounter(CountTable countTable, ErrorCounts errors, StratumSizes strata) {
         this.countTable = countTable;
         this.plan = countTable.plan();
@@ -44,7 +48,7 @@ public final class TraceCounter {
         countsErrors = plan.counts(Stratum.Kind.ERROR);
     }
 
-    /** Counts one trace, which represents {@code weight} stored traces. */
+    /** Counts one trace {@code weight} times, to make up for traces that are not read. */
     public void add(CountedTrace trace, double weight) {
         TraceRows rows = trace.rows();
         int row = trace.row();

@@ -10,10 +10,10 @@ import java.util.function.IntPredicate;
 /**
  * Describes which traces a diagnosis reads. Times are Unix seconds, and both ends are included.
  *
- * @param reachSeconds how far before and after the range to look for other fragments of its traces
+ * @param reachSeconds how far before and after the range to look for further spans of its traces
  * @param share the share of each block's traces to read; less than 1 if the range is too large to
  *     read completely
- * @param onlyErrors whether to read only the fragments that have errors
+ * @param onlyErrors whether to read a trace only in the row groups in which it has errors
  */
 public record TraceRange(
         long startSecond, long endSecond, long reachSeconds, double share, boolean onlyErrors) {
@@ -32,9 +32,9 @@ public record TraceRange(
     }
 
     /**
-     * Returns a test for whether a row is read: it must be near the time range and within the
-     * sampled share. If trace ids are random, all blocks make the same choice for the fragments of
-     * a split trace.
+     * Returns a test for whether a trace of a row group is read: it must lie within {@link
+     * #reachSeconds} of the time range, and within the sampled share. If trace ids are random, all
+     * blocks that hold a trace make the same choice.
      */
     IntPredicate readIn(CountedRowGroup source, TraceRows rows) throws IOException {
         if (share >= 1) {

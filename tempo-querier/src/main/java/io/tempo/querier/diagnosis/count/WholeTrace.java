@@ -6,7 +6,9 @@ import io.tempo.core.index.tracerows.TraceRows;
 
 import java.util.List;
 
-/** A trace that is not split: one row describes all its spans. */
+/**
+ * A trace that has all its spans in one block, so that one row of {@link TraceRows} describes it.
+ */
 record WholeTrace(TraceRows rows, int row) implements CountedTrace {
     @Override
     public Outcome outcome() {

@@ -42,7 +42,10 @@ final class ErrorGroup {
     private boolean isShared = true;
     private boolean isUnsure;
 
-    /** Creates a group from the tally of one error. The tally is never modified. */
+    /**
+     * Creates a group that has one error, {@code member}, with its counts. {@code tally} is never
+     * modified.
+     */
     ErrorGroup(ErrorKey key, ErrorKey member, ErrorTally tally) {
         this.key = key;
         this.tally = tally;
@@ -81,7 +84,7 @@ final class ErrorGroup {
         return this;
     }
 
-    /** Marks the figures of this group as estimates. */
+    /** Marks the request counts of this group as estimates. */
     void doubt() {
         isUnsure = true;
     }
@@ -99,8 +102,8 @@ final class ErrorGroup {
     }
 
     /**
-     * Returns whether the group is noise: it has only background traces, or it collects the
-     * requests that were refused for lack of a route.
+     * Returns whether the group is noise: none of its traces is a request, as with a worker's
+     * polls, or it collects the requests that matched no route.
      */
     boolean isNoise() {
         return lacksRoute() || requests(Outcome.BACKGROUND) == requests();
@@ -231,8 +234,8 @@ final class ErrorGroup {
     }
 
     /**
-     * Returns the number of traces behind the group's messages and roots. It is lower than the
-     * group's traces if rare values were dropped.
+     * Returns from how many traces the counts of messages and root operations come. This is less
+     * than the group's number of traces if rare values were dropped.
      */
     private int examinedTraces() {
         double counted =
@@ -278,7 +281,10 @@ final class ErrorGroup {
                 .toList();
     }
 
-    /** Rounds a part of the group's requests, so that it looks no more precise than their total. */
+    /**
+     * Rounds a count of some of the group's requests, such as those with one message, so that it
+     * looks no more precise than their total.
+     */
     private long rounded(double part) {
         Count all = tally.requests();
         return new Count(part, all.estimated() * part / all.value()).rounded();

@@ -37,8 +37,8 @@ public final class ErrorGroups {
     private static final int MAX_GROUPS = 100;
 
     /**
-     * Limits the groups for errors that differ only in their message. Further messages probably
-     * contain a variable part that was not masked, and share one group.
+     * The most groups for errors that differ only in their message. Further messages probably
+     * contain a variable part that was not recognized, and share one group.
      */
     private static final int MAX_MESSAGES_APART = 8;
 
@@ -85,7 +85,8 @@ public final class ErrorGroups {
     }
 
     /**
-     * Returns all error groups of a population, without trends. The population must count errors.
+     * Returns all error groups in a set of traces, without comparing them with the time before. The
+     * population must have been created with {@code Kind.ERROR}.
      */
     public static List<ErrorReport.Group> groupsOf(Population population)
             throws InterruptedException {

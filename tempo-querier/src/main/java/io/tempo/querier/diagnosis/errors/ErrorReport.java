@@ -35,9 +35,10 @@ public record ErrorReport(
         List<String> warnings) {
 
     /**
-     * Errors that began in one operation, with the same type, code, host and masked message.
+     * Errors that began in one operation, with the same type, code, host and message, apart from
+     * ids and numbers.
      *
-     * @param message the message, masked where the messages differ
+     * @param message the message, with placeholders if the messages differ
      * @param waitingFor for a time-out, the operation that it most often waited for; otherwise ""
      * @param failed the failed requests that this error caused. {@code refused} and {@code
      *     cancelled} count the other outcomes that it caused
@@ -84,7 +85,7 @@ public record ErrorReport(
             List<Root> roots,
             List<Example> examples) {}
 
-    /** An unmasked error message, and the number of requests that have it. */
+    /** An error message as it was sent, and the number of requests that have it. */
     public record Message(String text, long count) {}
 
     /** A root operation, and the number of affected requests that began with it. */

@@ -44,16 +44,17 @@ final class ErrorTimeline {
     private final Map<Stratum, Tally> earlierErrors;
 
     /**
-     * The hashes of errors that had too many different messages for the stored counts to keep them
-     * apart.
+     * The hashes of errors that had so many different messages before the range that the blocks'
+     * counts do not keep them apart.
      */
     private final Set<Long> lumpedErrors = new HashSet<>();
 
     private final Set<String> lumpedServices = new HashSet<>();
 
     /**
-     * Creates a timeline. If {@code withTrends} is set, it reads the stored counts of all traces,
-     * ignoring the population's filter.
+     * Prepares to find the trends of a population's errors. If {@code withTrends} is set, it reads
+     * the precomputed counts of all traces in the range and before it, ignoring the population's
+     * filter.
      */
     ErrorTimeline(Population population, boolean withTrends) throws InterruptedException {
         this.withTrends = withTrends;
@@ -135,9 +136,9 @@ final class ErrorTimeline {
     }
 
     /**
-     * Returns whether it is unlikely to be chance that the {@code quiet} requests before step
-     * {@code first} lack the error. They are compared with only about as many requests after that
-     * step, since a later burst says nothing about them.
+     * Returns whether an error, which first occurs in the time step {@code first}, was absent from
+     * the {@code quiet} requests before it by more than chance. They are compared with only about
+     * as many requests after that step, since a later burst says nothing about them.
      */
     private boolean beginsAbruptly(double[] counts, int first, double quiet) {
         int last = first;

@@ -142,7 +142,8 @@ public final class ExamplePaths {
     }
 
     /**
-     * Returns a limited number of the collected attributes, those with the most telling role first.
+     * Returns up to {@link #MAX_FIELDS} of the collected attributes, ordered by {@link FieldRole}:
+     * tenants and users first.
      */
     public List<Field> fields() {
         return fields.values().stream()

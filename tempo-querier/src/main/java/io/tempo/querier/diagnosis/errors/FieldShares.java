@@ -38,8 +38,8 @@ public final class FieldShares {
     private static final int MAX_VALUE_LENGTH = 200;
 
     /**
-     * A distinctive value must occur in at least this many affected traces, and its share must
-     * exceed that among the others by {@link #MIN_EXCESS}.
+     * A value is reported as typical of the affected traces only if at least this many have it, and
+     * its share exceeds that among the other traces by {@link #MIN_EXCESS}.
      */
     private static final int MIN_REQUESTS = 5;
 
@@ -74,8 +74,9 @@ public final class FieldShares {
     }
 
     /**
-     * Compares the attributes of the affected traces with those of the others. Attributes with the
-     * role {@code OTHER} are returned only if they are distinctive.
+     * Compares the attributes of the affected traces with those of the others. An attribute that
+     * names no tenant, user, version or pod is returned only if one of its values is significantly
+     * more frequent in the affected traces.
      */
     static List<ErrorImpact.Field> compare(
             List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {

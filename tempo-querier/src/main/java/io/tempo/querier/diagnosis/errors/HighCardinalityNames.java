@@ -19,8 +19,9 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * Warns about services whose span names contain a variable part, such as an id, that is not masked.
- * The errors of such spans cannot be grouped, and their changes cannot be found.
+ * Warns about services whose span names contain a variable part, such as an id, that is not
+ * recognized and replaced. The errors of such spans cannot be grouped, and their changes cannot be
+ * found.
  */
 public final class HighCardinalityNames {
 
@@ -28,8 +29,9 @@ public final class HighCardinalityNames {
     private static final int MAX_WARNINGS = 3;
 
     /**
-     * A warning needs at least this many rare names for each trace of the service. A large service
-     * has many rare operations too, but not as many as this.
+     * A service gets a warning only if its number of {@linkplain #RARE rare} span names is at least
+     * this share of its number of traces. A large service has many rare operations too, but not as
+     * many as this.
      */
     private static final double MIN_SHARE = 0.25;
 
@@ -43,8 +45,8 @@ public final class HighCardinalityNames {
     private HighCardinalityNames() {}
 
     /**
-     * Returns the warnings for an error report, based on the operations in which errors began and
-     * on the root operations of their requests.
+     * Returns warnings about services with too many span names, based on the operations in which
+     * errors began and on the root operations of their requests.
      */
     static List<String> ofErrors(List<ErrorGroup> groups, UnaryOperator<String> shown) {
         Map<String, Multiset<String>> names = new TreeMap<>();
@@ -72,7 +74,10 @@ public final class HighCardinalityNames {
         return warnings(names, requests, shown);
     }
 
-    /** Returns the warnings for a comparison, based on the call trees of sampled traces. */
+    /**
+     * Returns warnings about services with too many span names, based on the call trees of sampled
+     * traces.
+     */
     public static List<String> ofTrees(
             Collection<WeightedTrace> traces, UnaryOperator<String> shown) {
         // In a small sample, most SQL statements of a large service occur only once, which would

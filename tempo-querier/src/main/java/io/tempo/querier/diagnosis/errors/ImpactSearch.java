@@ -80,8 +80,8 @@ final class ImpactSearch {
     }
 
     /**
-     * Collects operations and attributes from a few example traces: first the newest of each root
-     * operation, then other recent ones.
+     * Collects operations and attributes from up to {@link #EXAMPLES} traces with the error: first
+     * the newest of each root operation, then other recent ones.
      */
     private ExamplePaths paths() throws InterruptedException {
         Set<Integer> roots = new HashSet<>();
@@ -114,8 +114,8 @@ final class ImpactSearch {
                 .distinct()
                 .limit(DISTINCTIVE_IN_TEXT)
                 .forEach(parts::add);
-        // Attributes are read only on the paths of the examples, so further root operations may add
-        // values.
+        // Attributes are read only from the operations that the example traces have, so further
+        // root operations may add values.
         boolean isLowerBound = sample.sampled() || group.roots().size() > EXAMPLES;
         for (FieldRole role : List.of(FieldRole.TENANT, FieldRole.USER, FieldRole.POD)) {
             fields.stream()

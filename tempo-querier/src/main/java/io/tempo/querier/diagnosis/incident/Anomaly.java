@@ -35,7 +35,7 @@ record Anomaly(
         Level inside,
         IntToDoubleFunction exposureUntil) {
 
-    /** The kinds of anomalies, ordered so that an earlier kind can explain a later one. */
+    /** The kinds of anomalies, ordered so that likely causes come before their consequences. */
     enum Kind {
         /** No service has sent anything, which may be the fault of a collector. */
         BLACKOUT,
@@ -53,9 +53,9 @@ record Anomaly(
      * The requests before or during an anomaly.
      *
      * @param all the requests that were examined; for a silence, the requests that were expected
-     * @param some the bad (failed or slow) requests, with two exceptions. Before a delay, these are
-     *     the good requests. For a silence, these are the requests that did arrive, and before it
-     *     the requests of one step
+     * @param some the requests that failed or were slow, with two exceptions. Before a delay, these
+     *     are the requests of normal speed. For a silence, these are the requests that did arrive,
+     *     and before it the requests of one step
      */
     record Level(RequestSums all, RequestSums some) {
         double share() {
@@ -64,8 +64,8 @@ record Anomaly(
     }
 
     /**
-     * The number of steps by which two anomalies of the same fault may begin apart. Their ends may
-     * differ by twice as much.
+     * Two anomalies may begin this many time steps apart and still count as simultaneous. Their
+     * ends may differ by twice as much.
      */
     private static final int TOLERANCE = 4;
 
@@ -74,8 +74,8 @@ record Anomaly(
     }
 
     /**
-     * Returns whether both anomalies begin and end at about the same time, allowing for their
-     * slack.
+     * Returns whether both anomalies begin and end at about the same time, allowing for how vague
+     * their times are if requests are rare.
      */
     boolean coincidesWith(Anomaly other) {
         int tolerance =
@@ -90,7 +90,7 @@ record Anomaly(
 
     /**
      * Returns whether both anomalies concern the same error or the same delay, in any route. Two
-     * silences must have exactly the same subject.
+     * stops in traffic must concern exactly the same service or consumer.
      */
     boolean hasSubjectOf(Anomaly other) {
         return (kind == other.kind || (kind.isError() && other.kind.isError()))
@@ -100,8 +100,8 @@ record Anomaly(
     }
 
     /**
-     * For a silence, returns how many requests were missing before the given step, assuming that
-     * they were spread evenly.
+     * If this anomaly is a stop in traffic, returns how many requests were missing before the given
+     * step, assuming that they were spread evenly.
      */
     double missingBefore(int step) {
         return harm
@@ -109,7 +109,10 @@ record Anomaly(
                 / exposureUntil.applyAsDouble(to);
     }
 
-    /** Returns whether the baseline had enough requests to compare the anomaly with. */
+    /**
+     * Returns whether the hour before the anomaly had at least {@link
+     * ChangePointSearch#LEAST_USUAL_REQUESTS} requests to compare it with.
+     */
     boolean hasUsualLevel() {
         return before.all.stored() >= ChangePointSearch.LEAST_USUAL_REQUESTS;
     }

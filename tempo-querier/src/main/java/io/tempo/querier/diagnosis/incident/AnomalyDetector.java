@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the anomalies of errors and of delays in the time series of all routes, and decides which
- * of them do enough harm to be incidents.
+ * Finds the times in which routes had far more errors or slow requests than in the hour before, and
+ * decides which of them do enough harm to be incidents.
  */
 final class AnomalyDetector {
 
@@ -33,46 +33,50 @@ final class AnomalyDetector {
     private static final int MANY_FAILURES = 100;
 
     /**
-     * An error counts as a failure if it fails at least this share of the requests that have it.
+     * An error is treated as one that fails requests, rather than as a handled one, if it fails at
+     * least this share of the requests that have it.
      */
     private static final double FAILING_SHARE = 0.2;
 
     /**
-     * Errors that do not fail requests, such as handled ones, need this higher count and the higher
-     * share below to be an incident.
+     * Errors that do not fail requests, such as handled ones, are an incident only if they hit at
+     * least this many requests, and at least {@link #OTHER_ERROR_SHARE} of all.
      */
     private static final int LEAST_OTHER_ERRORS = 20;
 
     private static final double OTHER_ERROR_SHARE = 0.05;
 
-    /** A delay must show in at least this many steps, since stalls of a few seconds are common. */
+    /**
+     * To be an incident, a slowdown must show in at least this many time steps, or else cost ten
+     * minutes of waiting. Stalls of a few seconds are common.
+     */
     private static final int LEAST_SLOW_STEPS = 4;
 
     /**
-     * A delay must add this share to the total request time of its routes, or else add {@link
-     * #HANG_MILLIS} to each slow request.
+     * To be an incident, a slowdown must add this share to the total request time of its routes, or
+     * else add {@link #HANG_MILLIS} to each slow request.
      */
     private static final double ADDED_SHARE = 0.25;
 
     private static final double HANG_MILLIS = 5000;
 
     /**
-     * A delay must add this much waiting time in total, or else slow down at least half of the
-     * requests and at least {@link #LEAST_PREVAILING}.
+     * To be an incident, a slowdown must add this much waiting time in total, or else slow down at
+     * least half of the requests and at least {@link #LEAST_PREVAILING}.
      */
     private static final double LEAST_ADDED_MILLIS = 5000;
 
     private static final int LEAST_PREVAILING = 30;
 
     /**
-     * A delay is dropped as a duplicate if overlapping delays, found with higher thresholds,
-     * already account for this share of its harm.
+     * A slowdown is dropped as a duplicate if overlapping ones, found with higher thresholds for
+     * "slow", already account for this share of the time that it adds.
      */
     private static final double MOST = 0.8;
 
     /**
-     * Limits how many routes are also examined together, which needs all their series in memory at
-     * once. More routes are examined only one by one.
+     * A slowdown is looked for in each route, and also in all routes together if there are at most
+     * this many, since that needs all their time series in memory at once.
      */
     private static final int MAX_POOLED = 500;
 
@@ -98,9 +102,9 @@ final class AnomalyDetector {
     }
 
     /**
-     * Finds the anomalies in the errors of a service. Each error is one subject whether or not it
-     * failed its requests, because a fragment of a split trace cannot know whether a caller handled
-     * the error.
+     * Finds the times in which a service had unusually many errors. Each error is examined as one
+     * whether or not it failed its requests, because one block may lack the caller's span that
+     * shows it was handled.
      */
     private void addErrors(String service) {
         List<SeriesKey> errors = series.keysOf(service, key -> key.kind().isError());
@@ -193,8 +197,9 @@ final class AnomalyDetector {
     }
 
     /**
-     * Finds the delays of a subject with several thresholds for "slow". If several thresholds show
-     * the same delay, the highest is kept, since it gives the clearest start and end.
+     * Finds the times in which requests were slow in one place, such as a database, trying several
+     * thresholds for "slow". If several thresholds show the same slowdown, the highest is kept,
+     * since it gives the clearest start and end.
      */
     private void addDelaysOf(SeriesKey subject, Map<SeriesKey, TimeSeries> members) {
         List<Anomaly> kept = new ArrayList<>();
@@ -247,7 +252,7 @@ final class AnomalyDetector {
             usualTime +=
                     times.between(run.from(), run.to()).requests()
                             * requests.between(start, usual.end()).meanMillis();
-            // The baseline figure uses the routes that are slow now, weighted by their slow
+            // Compute the "before" value from the routes that are slow now, weighted by their slow
             // requests.
             good =
                     good.plus(
@@ -283,8 +288,8 @@ final class AnomalyDetector {
             boolean isHarmful,
             RequestSums before) {
         int slack = 3 * (run.to() - run.from() - run.badSteps()) / Math.max(1, run.badSteps());
-        // The anomaly covers its first and last step only in part, so the steps between them may
-        // show its share better.
+        // The anomaly covers its first and last time step only in part, so the steps between them
+        // may show its error rate better.
         Signal.Limits limits = run.usual().limits();
         Anomaly.Level inner =
                 new Anomaly.Level(

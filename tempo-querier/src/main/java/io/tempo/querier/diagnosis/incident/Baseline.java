@@ -5,8 +5,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The requests of the hour before a step, with which that step is compared. Slices of the hour that
- * had unusually many bad requests themselves are left out.
+ * The requests of the hour before a step, with which that step is compared. Those twelfths of the
+ * hour that had unusually many failed or slow requests themselves are left out.
  *
  * @param end the step after the last one of that hour
  * @param bad the requests that {@code limits} classifies as bad: failed or slow
@@ -14,14 +14,14 @@ import java.util.List;
 record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad) {
 
     /**
-     * A slice is left out of the baseline if its share of bad requests is this many times that of
-     * the median slice.
+     * A {@link TimeGrid#SLICE} of the hour is left out if its share of failed or slow requests is
+     * this many times that of the median slice.
      */
     private static final double OUTLIER_FACTOR = 3;
 
     /**
-     * To be left out, a slice must also have this many bad requests on top of that, since rare
-     * errors cluster by chance.
+     * To be left out, a slice of the hour must also have this many failed or slow requests beyond
+     * what {@link #OUTLIER_FACTOR} allows, since rare errors cluster by chance.
      */
     private static final double OUTLIER_REQUESTS = 4;
 
@@ -55,12 +55,12 @@ record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad)
         return usual;
     }
 
-    /** Returns the share of bad requests; 0 if there are no requests. */
+    /** Returns the share of the requests that failed or were slow; 0 if there are no requests. */
     double share() {
         return all.requests() == 0 ? 0 : Math.min(1, bad.requests() / all.requests());
     }
 
-    /** Returns the requests that are not bad. */
+    /** Returns the requests that neither failed nor were slow. */
     RequestSums good() {
         return all.minus(bad);
     }

@@ -32,8 +32,8 @@ final class CallGraph {
     record Node(String name, boolean isService) {}
 
     /**
-     * Builds one graph from the series of the whole time range. Who calls whom changes too rarely
-     * to track over time.
+     * Builds one graph for the whole time range, from the callers and callees that the keys of the
+     * time series name. Who calls whom changes too rarely to track over time.
      */
     CallGraph(SeriesSet series) {
         for (SeriesKey key : series.ofAllRoutes().keySet()) {
@@ -64,8 +64,8 @@ final class CallGraph {
     }
 
     /**
-     * Returns the likely culprit when a series changes: the target of the series' calls, or else
-     * the series' own service.
+     * Returns the likely culprit if a time series shows errors or delays: the service or dependency
+     * whose calls it measures, or else the service that it belongs to.
      */
     Node suspectOf(SeriesKey key) {
         if (key.kind() == SeriesKey.Kind.NETWORK

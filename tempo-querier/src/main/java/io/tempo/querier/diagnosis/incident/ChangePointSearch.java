@@ -18,44 +18,64 @@ import java.util.stream.IntStream;
  */
 final class ChangePointSearch {
 
-    /** A run must have at least this many times the baseline's share of bad requests. */
+    /**
+     * A period is an anomaly only if its share of failed or slow requests is at least this many
+     * times that of the hour before.
+     */
     private static final double FACTOR = 2.5;
 
     /**
-     * The log-likelihood ratio that a run must reach. It is high, because every step of every
-     * series is tested.
+     * The log-likelihood ratio that a period's failed or slow requests must reach, against the hour
+     * before. It is high, because every step of every time series is tested.
      */
     private static final double SIGNIFICANT = 12;
 
     /**
-     * The log-likelihood ratio that a run's number of bad steps must reach. Steps are tested as
-     * well as requests, because the requests of one stall are not independent.
+     * If the hour before had bursts too, the log-likelihood ratio that a period's number of time
+     * steps with many failed or slow requests must reach. Steps are tested as well as requests,
+     * because the requests of one stall are not independent.
      */
     private static final double SIGNIFICANT_STEPS = 8;
 
     /**
-     * The log-likelihood ratio that the steps after a run must reach to show that the run is over.
+     * The log-likelihood ratio by which later requests must look normal again for an anomaly to
+     * count as over.
      */
     private static final double OVER = 7;
 
-    /** A pause must last this many steps to end a run. At the finest step, this is one minute. */
+    /**
+     * The time steps of normal requests that end an anomaly, counted in steps of ten seconds: one
+     * minute. Half of that is enough at the end of the time that was read.
+     */
     private static final int PAUSE_STEPS = 6;
 
-    /** The search stops extending a run that has not grown for this many steps. */
+    /**
+     * The search for the end of an anomaly stops this many time steps after the best end found so
+     * far.
+     */
     private static final int PATIENCE_STEPS = TimeGrid.USUAL / 2;
 
-    /** A baseline needs at least this many stored requests; with fewer, it counts as unknown. */
+    /**
+     * The hour before an anomaly needs at least this many stored requests; with fewer, the normal
+     * level counts as unknown.
+     */
     static final int LEAST_USUAL_REQUESTS = 5;
 
-    /** If the baseline is unknown, a run must have at least this share of bad requests. */
+    /**
+     * If the hour before has too few requests to compare with, at least this share of a period's
+     * requests must fail or be slow.
+     */
     private static final double MOST = 0.5;
 
-    /** The share of bad requests that is assumed to be normal if the baseline is unknown. */
+    /**
+     * The share of failed or slow requests that is assumed to be normal if the hour before has too
+     * few requests.
+     */
     private static final double ASSUMED_SHARE = 0.05;
 
     /**
-     * If the last hour has this many requests, its baseline is stable enough to be reused for a
-     * minute.
+     * If the hour before a step has this many requests, its {@link Baseline} is stable enough to be
+     * reused for {@link #PAUSE_STEPS} steps.
      */
     private static final int STEADY_REQUESTS = 300;
 
@@ -64,19 +84,20 @@ final class ChangePointSearch {
     private final int steps;
     private final double longMillis;
 
-    // Caches the thresholds and the baseline of the latest step. Each is computed on first use.
+    // Caches the thresholds for "slow" and the totals of the hour before the step that was examined
+    // last. Each is computed on first use.
     private int latestEnd;
     private Signal.Limits latestLimits;
     private Baseline latestLevel;
 
     /**
-     * A run of steps with too many bad requests.
+     * Consecutive time steps in which unusually many requests failed or were slow.
      *
-     * @param to the step after its last bad request
+     * @param to the step after the last such request
      * @param isOver whether later requests show that the run has ended
-     * @param usual the baseline that the run is compared with
-     * @param badSteps how many of its steps have too many bad requests
-     * @param score its log-likelihood ratio against the baseline
+     * @param usual the hour before, which the run is compared with
+     * @param badSteps how many of its steps have unusually many such requests
+     * @param score its log-likelihood ratio against the hour before
      */
     record Run(int from, int to, boolean isOver, Baseline usual, int badSteps, double score) {}
 
@@ -88,10 +109,11 @@ final class ChangePointSearch {
     }
 
     /**
-     * Returns the runs of a signal, ordered by their start.
+     * Returns the periods in which far more requests failed or were slow than in the hour before,
+     * ordered by their start.
      *
-     * @param longMillis if the baseline is unknown, bad requests that took this long together form
-     *     a run, however few they are
+     * @param longMillis if the hour before has too few requests to compare with, a period also
+     *     counts if its failed or slow requests took this long in total, however few they are
      */
     static List<Run> in(Signal signal, TimeGrid grid, double longMillis) {
         return new ChangePointSearch(signal, grid, longMillis).find();
@@ -114,8 +136,8 @@ final class ChangePointSearch {
                     found.add(widened(run, free));
                     free = found.getLast().to;
                 }
-                // Resume after the run, but at most an hour after its start. By then an ongoing run
-                // has become the baseline, against which a worse one can be found.
+                // Resume after this period, but at most an hour after its start. By then an ongoing
+                // fault has become the normal level, against which a worse one can be found.
                 step =
                         Math.max(
                                 step,
@@ -126,7 +148,10 @@ final class ChangePointSearch {
         return found;
     }
 
-    /** Returns the step at which the baseline for the given step ends. */
+    /**
+     * Returns where the hour ends that a step is compared with: at the step itself or, if traffic
+     * is steady, at the last multiple of {@link #PAUSE_STEPS}.
+     */
     private int usualEnd(int step) {
         int minute = step - step % PAUSE_STEPS;
         return signal.stored(minute - TimeGrid.USUAL, minute) >= STEADY_REQUESTS ? minute : step;
@@ -160,8 +185,8 @@ final class ChangePointSearch {
     }
 
     /**
-     * Returns whether the steps from {@code from} to before {@code to} have too many bad requests,
-     * compared with the baseline.
+     * Returns whether the steps from {@code from} to before {@code to} have a much higher share of
+     * failed or slow requests than {@code usual}, the hour before.
      */
     private static boolean isBad(Baseline usual, int from, int to) {
         double bad = usual.limits().bad(from, to).requests();
@@ -180,10 +205,11 @@ final class ChangePointSearch {
         int to = start + 1;
         double best = score(usual, from, to);
         boolean isOver = false;
-        // The first step after the most recent step that was not bad.
+        // The step after the most recent one whose requests were normal.
         int latest = start;
         for (int end = to + 1; end <= steps && end - to <= PATIENCE_STEPS && !isOver; end++) {
-            // Once the pause is long enough, steps without requests change nothing, so skip them.
+            // Once requests have been normal for PAUSE_STEPS, steps without any requests change
+            // nothing, so skip them.
             if (end - to > PAUSE_STEPS && end < steps && signal.stored(end - 2, end) == 0) {
                 continue;
             }
@@ -197,7 +223,7 @@ final class ChangePointSearch {
                 to = end;
             }
             // Try a later start too: a few chance errors or slow requests may have preceded the
-            // real one.
+            // real fault.
             if (isBad && score(usual, latest, end) > best) {
                 best = score(usual, latest, end);
                 from = latest;
@@ -230,8 +256,8 @@ final class ChangePointSearch {
     }
 
     /**
-     * Returns the log-likelihood ratio for the given steps having a higher share of bad requests
-     * than the baseline; 0 if they are not bad.
+     * Returns the log-likelihood ratio for the given steps having a higher share of failed or slow
+     * requests than the hour before; 0 unless {@link #isBad} holds for them.
      */
     private static double score(Baseline usual, int from, int to) {
         if (!isBad(usual, from, to)) {
@@ -245,8 +271,8 @@ final class ChangePointSearch {
     }
 
     /**
-     * Returns the log-likelihood ratio of the observed share of bad requests against the expected
-     * share.
+     * Returns the log-likelihood ratio of the observed share of failed or slow requests against the
+     * expected share.
      */
     private static double divergence(double bad, double all, double expected) {
         double good = Math.max(0, all - bad);
@@ -255,8 +281,9 @@ final class ChangePointSearch {
     }
 
     /**
-     * Returns the log-likelihood ratio for the steps from {@code to} to before {@code end} having
-     * the baseline's share of bad requests, rather than the share of the run before them.
+     * Returns the evidence that an anomaly ended at the step {@code to}: the log-likelihood ratio
+     * for the steps from there to before {@code end} having the normal share of failed or slow
+     * requests, rather than the anomaly's.
      */
     private static double recovery(Baseline usual, int from, int to, int end) {
         Signal.Limits limits = usual.limits();
@@ -273,9 +300,9 @@ final class ChangePointSearch {
     }
 
     /**
-     * Returns whether a run stands out from its baseline hour. That hour must have enough requests
-     * for the difference to be significant, and must not have similar bursts all the time. A run
-     * without a known baseline always counts as unusual.
+     * Returns whether a period of failed or slow requests stands out from the hour before it. That
+     * hour must have enough requests for the difference to be significant, and must not have
+     * similar bursts all the time. If it has almost no requests, the period always stands out.
      */
     private boolean isUnusual(Run run) {
         Baseline usual = run.usual;
@@ -300,7 +327,8 @@ final class ChangePointSearch {
                             && 2 * some * all
                                     >= bad.requests() * limits.all(step, step + 1).requests();
                 };
-        // Consecutive bad steps count once, so that an earlier incident does not hide this one.
+        // Consecutive steps with many failed or slow requests count as one burst, so that an
+        // earlier incident does not hide this one.
         double runs =
                 IntStream.range(usual.end() - TimeGrid.USUAL, usual.end())
                         .filter(step -> isAlike.test(step) && !isAlike.test(step - 1))
@@ -318,8 +346,8 @@ final class ChangePointSearch {
     }
 
     /**
-     * Extends a run to the bad requests just before and after it, if the hour before had no bad
-     * requests at all.
+     * Extends a period to the failed or slow requests up to {@link #PAUSE_STEPS} before and after
+     * it, if the hour before had none at all.
      */
     private Run widened(Run run, int free) {
         Signal.Limits limits = run.usual.limits();

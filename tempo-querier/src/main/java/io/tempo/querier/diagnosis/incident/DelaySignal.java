@@ -12,14 +12,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A {@link Signal} over series of durations or of call counts. A request is bad if its value is at
- * least a given multiple of the median of its own series.
+ * A {@link Signal} for finding slowdowns. A request counts as slow ("bad") if its time in one
+ * place, such as a database, or its number of calls is at least a given multiple of the median for
+ * its route.
  */
 final class DelaySignal implements Signal {
 
     /**
-     * The multiples of the median that are tried, the highest first. If twice the median is common
-     * in a series, a higher multiple can still reveal a few requests that hang.
+     * The multiples of the median duration that are tried as the threshold for "slow", the highest
+     * first. If twice the median is common, a higher multiple can still reveal a few requests that
+     * hang.
      */
     private static final List<Integer> FACTORS = List.of(64, 8, 2);
 
@@ -27,23 +29,23 @@ final class DelaySignal implements Signal {
     private static final double LEAST_DELAY_MICROS = 10_000;
 
     /**
-     * A series needs this many requests in the baseline hour to have a median. Otherwise it is
-     * ignored.
+     * A time series needs this many requests in the hour before a step to have a median duration.
+     * Otherwise it is ignored.
      */
     private static final int LEAST_REQUESTS = 5;
 
     private final Map<SeriesKey, TimeSeries> series;
     private final int factor;
 
-    /** For each step, the highest bucket that has a request. */
+    /** For each time step, the highest duration bucket that has a request. */
     private final byte[] highest;
 
     /** Prefix sums: element {@code i} is the number of stored requests before step {@code i}. */
     private final double[] storedBefore;
 
     /**
-     * The lowest bucket that any threshold can be in. Steps without a request at or above it are
-     * skipped without computing a baseline.
+     * The lowest duration bucket that can count as slow, whatever the median is. Steps without a
+     * request in it or above it are skipped without looking at the hour before.
      */
     private final int leastBucket;
 
@@ -57,8 +59,8 @@ final class DelaySignal implements Signal {
     }
 
     /**
-     * Returns one signal over the given series for each of {@link #FACTORS}, the highest factor
-     * first.
+     * Returns one signal over the given time series for each threshold for "slow" in {@link
+     * #FACTORS}, the highest first.
      */
     static List<Signal> of(Map<SeriesKey, TimeSeries> series, TimeGrid grid) {
         byte[] highest = new byte[grid.steps()];
@@ -101,15 +103,16 @@ final class DelaySignal implements Signal {
     }
 
     /**
-     * Returns the lowest bucket that counts as slow for a median: the bucket that begins nearest to
-     * the threshold.
+     * Returns the lowest duration bucket that counts as slow: the one that begins nearest to {@link
+     * #factor} times the median. The threshold is higher for a median below {@link
+     * #LEAST_DELAY_MICROS}.
      */
     private int bucketOf(double medianMicros) {
         double limit = factor * Math.max(medianMicros, (medianMicros + LEAST_DELAY_MICROS) / 2);
         return Math.max(1, RouteSeries.bucketOf(limit * Math.pow(2, 0.25)));
     }
 
-    /** One series, with the lowest bucket whose requests count as bad. */
+    /** One time series, with the lowest duration bucket whose requests count as slow. */
     private record Judged(SeriesKey key, TimeSeries series, int bucket) implements Limits {
         @Override
         public RequestSums all(int from, int to) {
@@ -128,9 +131,9 @@ final class DelaySignal implements Signal {
     }
 
     /**
-     * The thresholds of several series together. The search asks for the same steps many times, and
-     * a sum may cover hundreds of series. So the prefix sums of all requests and of the bad
-     * requests are cached.
+     * Several time series, each with its own threshold for "slow". {@link ChangePointSearch} asks
+     * for the same steps many times, and a sum may cover hundreds of series. So the prefix sums of
+     * all requests and of the slow requests are cached.
      */
     private record BucketLimits(
             List<Judged> judged,

@@ -7,7 +7,7 @@ import java.util.IntSummaryStatistics;
 import java.util.stream.IntStream;
 
 /**
- * A {@link Fault} with its start and end, and the series in which it was found. Times are Unix
+ * A {@link Fault} with its start and end, and the time series in which it was found. Times are Unix
  * seconds.
  *
  * @param end the second after the fault's last step; if it is ongoing, the end of the queried time
@@ -16,7 +16,8 @@ import java.util.stream.IntStream;
 record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boolean isOngoing) {
 
     /**
-     * If no later requests show that an anomaly is over, it counts as ongoing for this many steps.
+     * If no later requests show that an anomaly is over, it counts as ongoing for this many time
+     * steps after its last affected request.
      */
     private static final int UNCERTAIN_STEPS = 2 * TimeGrid.SLICE;
 
@@ -49,13 +50,14 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         return IncidentId.of(start, kind(), fault.suspect(kind()).name() + " " + symptom());
     }
 
-    /** Returns what tells this incident from others that have the same suspect. */
+    /** Returns what tells this incident from others that blame the same service or dependency. */
     private String symptom() {
         SeriesKey cause = fault.cause(kind()).subject();
         if (!kind().isError()) {
             return cause.kind() + fault.silentConsumer();
         }
-        // Each caller reports an outage in its own words, and any of them may have the most errors.
+        // Leave the error out of the id if callers report it: each words an outage differently, and
+        // any of them may have the most errors.
         boolean isSeenByCallers = !fault.suspect(kind()).equals(CallGraph.service(cause.service()));
         return isSeenByCallers && !isFailing() ? "" : fault.errorOf(kind());
     }
@@ -65,8 +67,8 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     }
 
     /**
-     * Returns whether the errors have no baseline, because most requests have failed for as far
-     * back as was read.
+     * Returns whether most requests have failed for as far back as was read, so that there is no
+     * healthy time to compare with.
      */
     boolean isFailing() {
         return kind().isError() && fault.main().noneMatch(Anomaly::hasUsualLevel);
@@ -78,8 +80,8 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     }
 
     /**
-     * Returns whether the incident overlaps a time range. A silence that outlasts the range must
-     * already have lasted long enough, and missed enough requests, by the range's end.
+     * Returns whether the incident overlaps a time range. A stop in traffic that outlasts the range
+     * must already have lasted long enough, and missed enough requests, by the range's end.
      */
     boolean isIn(Selection range) {
         Anomaly worst = fault.worst();

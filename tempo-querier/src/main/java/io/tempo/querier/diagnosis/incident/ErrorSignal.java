@@ -8,7 +8,7 @@ import io.tempo.core.index.tracerows.SeriesKey;
 import java.util.List;
 import java.util.Map;
 
-/** A {@link Signal} in which the requests with an error are the bad ones. */
+/** A {@link Signal} for finding bursts of errors: a request counts as "bad" if it has the error. */
 record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
         implements Signal, Signal.Limits {
 
@@ -28,8 +28,8 @@ record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
     }
 
     /**
-     * Returns at least as many requests as there are errors. An error may be counted in a later
-     * step than its request, and the request's span may be missing.
+     * Returns the requests in the given time steps, or the errors if these are more. An error may
+     * be counted in a later step than its request, and the request's span may be missing.
      */
     @Override
     public RequestSums all(int from, int to) {

@@ -23,8 +23,8 @@ final class Fault {
 
     /**
      * Time lost between two services is blamed fully on the callee, and with this slightly lower
-     * weight on the caller. So the caller is the suspect only if it is also slow towards other
-     * services.
+     * weight on the caller. So the caller is named as the culprit only if it is also slow towards
+     * other services.
      */
     private static final double CALLER_BLAME = 0.99;
 
@@ -32,9 +32,9 @@ final class Fault {
             Comparator.comparing(Anomaly::kind).thenComparingDouble(anomaly -> -anomaly.harm());
 
     /**
-     * Anomalies with at least this share of the greatest harm could become the worst at any time.
-     * The incident's id and its alert's labels come from the alphabetically first of them, so that
-     * they stay stable.
+     * An anomaly that does at least this share of the worst one's harm could overtake it at any
+     * time. So the incident's id and its alert's labels come from the alphabetically first such
+     * anomaly, which keeps them stable.
      */
     private static final double LEADING_SHARE = 0.3;
 
@@ -51,11 +51,14 @@ final class Fault {
         anomalies.add(first);
     }
 
-    /** Groups anomalies into faults. Each fault has at least one harmful anomaly. */
+    /**
+     * Groups anomalies by their common cause. Each group has at least one anomaly that would be an
+     * incident by itself.
+     */
     static List<Fault> among(List<Anomaly> anomalies, CallGraph graph) {
         List<Fault> faults = new ArrayList<>();
-        // Harmful anomalies come first, since only they can start a fault. The others can only join
-        // one.
+        // Anomalies that would be incidents by themselves come first, since only they can start a
+        // fault. The others can only join one.
         Comparator<Anomaly> order =
                 Comparator.comparing((Anomaly one) -> !one.isHarmful()).thenComparing(CAUSES_FIRST);
         for (Anomaly anomaly : anomalies.stream().sorted(order).toList()) {
@@ -113,8 +116,9 @@ final class Fault {
     }
 
     /**
-     * Returns whether two anomalies begin less than an hour apart. An anomaly that begins later has
-     * the earlier one as its baseline, and so is a separate, worse fault.
+     * Returns whether two anomalies begin less than an hour apart. One that begins later was
+     * compared with an hour in which the first was already going on, and so is a separate, worse
+     * fault.
      */
     private static boolean isOneLevel(Anomaly known, Anomaly next) {
         return Math.abs(next.from() - known.from()) < TimeGrid.USUAL;
@@ -163,8 +167,8 @@ final class Fault {
     }
 
     /**
-     * Returns the worst anomaly, and the others of its kind that coincide with it and have at least
-     * a tenth of its harm.
+     * Returns the worst anomaly, and the others of its kind that begin and end with it and have at
+     * least a tenth of its {@link Anomaly#harm}.
      */
     Stream<Anomaly> main() {
         return anomalies.stream()
@@ -213,8 +217,8 @@ final class Fault {
     }
 
     /**
-     * Returns an anomaly of "more calls" that explains at least half as much added time as the
-     * worst anomaly, if there is one.
+     * Returns an anomaly in which requests call a dependency more often, and which explains at
+     * least half as much added time as the worst anomaly, if there is one.
      */
     private Optional<Anomaly> moreCalls(Anomaly.Kind kind) {
         List<Anomaly> all = worstOfEachSubject(kind);
@@ -228,8 +232,9 @@ final class Fault {
 
     /**
      * Returns the anomaly of the given kind that best represents the cause: the worst one that
-     * points to the suspect, preferring the suspect's own errors. If the suspect is a dependency
-     * with several badly hit callers, it takes the anomaly of the alphabetically first caller.
+     * points to the {@linkplain #suspect blamed} service or dependency, preferring that service's
+     * own errors. If a dependency is blamed and several of its callers are badly hit, it takes the
+     * anomaly of the alphabetically first caller.
      */
     Anomaly cause(Anomaly.Kind kind) {
         List<Anomaly> leading = leading(kind);
@@ -239,8 +244,8 @@ final class Fault {
     }
 
     /**
-     * Returns the id of the error that distinguishes this fault from other faults with the same
-     * suspect.
+     * Returns the id of the error that distinguishes this fault from other faults that blame the
+     * same service or dependency.
      */
     String errorOf(Anomaly.Kind kind) {
         String service = cause(kind).subject().service();
@@ -253,7 +258,9 @@ final class Fault {
     }
 
     /**
-     * Returns the anomalies of the given kind that are candidates for the cause, the worst first.
+     * Returns the anomalies of the given kind that point to the {@linkplain #suspect blamed}
+     * service or dependency and have at least {@link #LEADING_SHARE} of the harm of the worst of
+     * them, which comes first.
      */
     private List<Anomaly> leading(Anomaly.Kind kind) {
         Optional<Anomaly> repeating = moreCalls(kind);
@@ -276,8 +283,8 @@ final class Fault {
     }
 
     /**
-     * Returns the operation of the consumer that went silent; "" unless it is the only silent one
-     * of its service.
+     * Returns the operation of the message consumer that stopped receiving; "" unless nothing else
+     * in its service stopped.
      */
     String silentConsumer() {
         SeriesKey cause = cause(worst().kind()).subject();
@@ -305,9 +312,9 @@ final class Fault {
     }
 
     /**
-     * Returns the anomaly of the same subject in its worst route, whose figures are not diluted by
-     * healthy routes. For failures, that anomaly may count all failures of the route. Without such
-     * a route, it returns the argument.
+     * Returns the same error or delay as measured in its worst route, where healthy routes do not
+     * dilute the numbers. For failures, the result may count all failures of that route. If no
+     * single route shows it, the argument is returned.
      */
     Anomaly inOneRoute(Anomaly anomaly) {
         return anomalies.stream()
@@ -325,8 +332,9 @@ final class Fault {
     }
 
     /**
-     * Returns the worst anomaly of the given kind for each subject, the worst first. Anomalies of
-     * one subject count the same requests, so only one of them is kept.
+     * Returns the worst anomaly of the given kind for each distinct error or slow place, the worst
+     * first. The anomalies of one route and of all routes count the same requests, so only one of
+     * them is kept.
      */
     List<Anomaly> worstOfEachSubject(Anomaly.Kind kind) {
         Map<SeriesKey, Anomaly> worst = new LinkedHashMap<>();

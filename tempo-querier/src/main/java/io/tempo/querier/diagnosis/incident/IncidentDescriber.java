@@ -26,8 +26,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Turns a {@link DetectedIncident} into the incident that users see. It reads the index rows of the
- * incident's time to describe the cause, the harm and one key figure. Not thread-safe.
+ * Turns a {@link DetectedIncident} into the incident that users see. It reads the summaries of the
+ * traces in the incident's time to describe the cause, the affected requests, and one number before
+ * and during the incident. Not thread-safe.
  */
 final class IncidentDescriber {
 
@@ -35,8 +36,9 @@ final class IncidentDescriber {
     private static final int MAX_ROUTES = 5;
 
     /**
-     * An incident of errors is dropped unless this share of its errors remains once split traces
-     * are joined.
+     * An incident of errors is dropped unless this share of its errors remains once the spans of
+     * each trace from all blocks are seen together. A single block may count an error that was only
+     * passed on.
      */
     private static final double CONFIRMED_SHARE = 0.2;
 
@@ -47,8 +49,8 @@ final class IncidentDescriber {
     private final IncidentText wording;
 
     /**
-     * The anomaly that names the incident. {@code measured} is the anomaly that provides its key
-     * figure.
+     * The anomaly that gives the incident its title. {@code measured} is the one that gives its
+     * before-and-after number, such as "5 ms → 104 ms".
      */
     private Anomaly cause;
 
@@ -60,7 +62,10 @@ final class IncidentDescriber {
     private double requests;
     private boolean isEstimate;
 
-    /** Whether most of the affected requests failed, according to their joined traces. */
+    /**
+     * Whether most of the affected requests failed, judged by the spans of each trace in all
+     * blocks.
+     */
     private boolean hasFailed;
 
     private List<ErrorReport.Root> routes = List.of();
@@ -90,7 +95,7 @@ final class IncidentDescriber {
         lastMillis = 1000 * finding.end() - 1;
     }
 
-    /** Returns the described incident; empty if it affected none of the population's traces. */
+    /** Returns the described incident; empty if it affected none of the queried traces. */
     Optional<Incident> incident(IncidentReport.Comparison compared) throws InterruptedException {
         boolean hits =
                 finding.isSilence()
@@ -99,8 +104,8 @@ final class IncidentDescriber {
         if (!hits) {
             return Optional.empty();
         }
-        // Refine the start and the end within their steps, from the first and last affected
-        // request.
+        // Make the start and the end more precise than a time step, from the first and last
+        // affected request.
         long step = 1000L * finding.series().grid().stepSeconds();
         long start = Math.clamp(firstMillis, 1000 * finding.start(), 1000 * finding.start() + step);
         long end = 1000 * finding.end();
@@ -147,7 +152,7 @@ final class IncidentDescriber {
 
     /**
      * Returns the new release behind the incident, or null. A release of the service that saw the
-     * anomaly is ignored if another service is the suspect.
+     * anomaly is ignored if another service is blamed for it.
      */
     private IncidentReport.Release release() {
         CallGraph.Node suspect = fault.suspect(cause.kind());
@@ -157,7 +162,8 @@ final class IncidentDescriber {
 
     private boolean describeSilence() {
         kind = IncidentKind.FEWER_CALLS;
-        // Ignore the first and the last step, which the silence covers only in part.
+        // Ignore the first and the last time step, in which traffic had stopped for only part of
+        // the time.
         boolean isTotal =
                 finding.series()
                                 .sum(cause.buckets().keySet())
@@ -268,8 +274,9 @@ final class IncidentDescriber {
     }
 
     /**
-     * Returns whether an error group belongs to an anomaly's subject. An error may get another key
-     * when its trace is joined, so an error without a group of its own is matched by its operation.
+     * Returns whether an error group is the error that a time series counts. An error's id may
+     * change once the spans from all blocks are seen together, so an error whose id is not in
+     * {@code ids} is matched by its operation.
      */
     private static boolean isOf(ErrorReport.Group group, SeriesKey subject, Set<String> ids) {
         if (ids.contains(subject.error())) {
@@ -370,8 +377,9 @@ final class IncidentDescriber {
     }
 
     /**
-     * Describes the consequences of the fault: a route that is slower still, and the worst anomaly
-     * of each other suspect unless it only repeats the cause.
+     * Describes the consequences of the fault: a route that is even slower than the incident's own
+     * number says, and the worst anomaly of each other service or dependency, unless it only
+     * repeats the cause.
      */
     private List<String> consequences() {
         Set<CallGraph.Node> told = new HashSet<>(List.of(fault.graph().suspectOf(cause.subject())));

@@ -6,18 +6,24 @@ import java.util.Locale;
 
 /** What went wrong in an incident. */
 public enum IncidentKind {
-    /** More requests have an error than in the baseline. */
+    /** More requests have an error than in the hour before. */
     ERRORS,
-    /** Most requests have failed for as far back as was read, so there is no baseline. */
+    /**
+     * Most requests have failed for as far back as was read, so there is no healthy time to compare
+     * with.
+     */
     FAILING,
     /** Requests spend more time in a service, in a dependency or in a queue. */
     SLOWER,
     /** Requests take longer because they call a dependency more often. */
     MORE_CALLS,
-    /** A service or a consumer is silent, or all services are. */
+    /**
+     * A service, a message consumer or all services have suddenly stopped sending spans, or nearly
+     * so.
+     */
     FEWER_CALLS;
 
-    /** Returns the name of this kind in answers and alerts, such as {@code more_calls}. */
+    /** Returns the name of this kind in API responses and alerts, such as {@code more_calls}. */
     @JsonValue
     public String word() {
         return name().toLowerCase(Locale.ROOT);

@@ -57,7 +57,7 @@ public record IncidentReport(
      *
      * @param title the cause in a few words
      * @param harm the affected requests and their routes
-     * @param figure the key figure before and during the incident, such as "5 ms → 104 ms"
+     * @param figure the most telling number before and during the incident, such as "5 ms → 104 ms"
      * @param text the title, the harm and the figure in one line
      */
     public record Description(String title, String harm, String figure, String text) {}
@@ -74,12 +74,12 @@ public record IncidentReport(
     /**
      * The harm of an incident in numbers.
      *
-     * @param before the key figure in the baseline. Depending on the kind, it is the share of
-     *     requests with the error, the time that a request spends in the slow place, the calls of a
-     *     request, or the requests a minute
-     * @param inside the key figure during the incident
-     * @param requests the requests that had the error or were slow; for a silence, the requests
-     *     that still arrived
+     * @param before the most telling number, in the hour before. Depending on the kind, it is the
+     *     share of requests with the error, the time that a request spends in the slow place, the
+     *     calls of a request, or the requests a minute
+     * @param inside the same number during the incident
+     * @param requests the requests that had the error or were slow; if traffic stopped, the
+     *     requests that still arrived
      * @param estimated whether {@code requests} is an estimate
      * @param routes the root operations of these requests, the most frequent first
      */
@@ -104,8 +104,8 @@ public record IncidentReport(
     public record Release(String version, String previous, long startUnixMs) {}
 
     /**
-     * The time ranges of an incident and of its baseline, in Unix seconds. The fields are the
-     * parameters of {@code /api/changes} with the same names.
+     * The time ranges of an incident and of the healthy time to compare it with, in Unix seconds.
+     * The fields are the parameters of {@code /api/changes} with the same names.
      */
     public record Comparison(long start, long end, long baselineStart, long baselineEnd) {}
 }

@@ -41,7 +41,10 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm:ss 'UTC'").withZone(ZoneOffset.UTC);
 
-    /** A key figure before and during an anomaly, and a text that states both. */
+    /**
+     * The most telling number, such as the error rate, before and during an anomaly, and a text
+     * that states both.
+     */
     record Figure(double before, double inside, String text) {}
 
     String shown(String service) {
@@ -61,8 +64,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     }
 
     /**
-     * Returns the service to show for an incident: the suspect if that is a service, and otherwise
-     * the service that calls the suspect.
+     * Returns the service to show for an incident: the one that is blamed or, if a dependency such
+     * as a database is blamed, the service that calls it.
      */
     String serviceOf(Anomaly cause, CallGraph.Node suspect) {
         String service = suspect.isService() ? suspect.name() : cause.subject().service();
@@ -145,8 +148,9 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     }
 
     /**
-     * Returns the title for a silence. A late collector looks the same as a service that is down,
-     * so the title says only what was sent and does not claim an outage.
+     * Returns the title for a service or a consumer that stopped sending spans. A late collector
+     * looks the same as a service that is down, so the title says only what was sent and does not
+     * claim an outage.
      */
     String silence(Anomaly silence, String consumer, boolean isOngoing, boolean isTotal) {
         if (silence.subject().kind() != SeriesKey.Kind.REQUESTS) {
@@ -168,8 +172,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     }
 
     /**
-     * Describes the harm of a silence, such as "about 120 requests are missing". An ongoing silence
-     * is counted up to the end of the time range.
+     * Describes how much traffic is missing, such as "about 120 requests are missing". If traffic
+     * has not resumed, it is counted up to the end of the time range.
      */
     String missing(Anomaly silence, DetectedIncident finding) {
         int end = Math.min(silence.to(), grid.stepOf(finding.end() + grid.stepSeconds() - 1));
@@ -273,7 +277,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         return what + ": " + figure(anomaly).text();
     }
 
-    /** Describes a route that a delay hits harder than the incident's key figure suggests. */
+    /** Describes a route in which a delay is much longer than in the incident as a whole. */
     String slowerRoute(Anomaly delay) {
         return cut(delay.subject().route(), MAX_NAME) + " is slower still: " + figure(delay).text();
     }

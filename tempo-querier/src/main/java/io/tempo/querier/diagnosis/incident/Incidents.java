@@ -26,8 +26,8 @@ import java.util.Set;
 public final class Incidents {
 
     /**
-     * Limits the incidents in a report, since describing each one costs a pass over the index rows
-     * of its time.
+     * The most incidents in a report, since describing each one reads the summaries of all traces
+     * in its time.
      */
     private static final int MAX_INCIDENTS = 50;
 
@@ -38,8 +38,8 @@ public final class Incidents {
     private static final int WITH_ATTRIBUTES = 3;
 
     /**
-     * How many steps before the range are read: an hour for the baseline, and another hour to find
-     * the start of an incident that is already under way.
+     * How many time steps before the range are read. With steps of ten seconds, this is an hour to
+     * compare with, and another hour to find the start of an incident that is already under way.
      */
     private static final int STEPS_BEFORE = 2 * TimeGrid.USUAL;
 
@@ -57,14 +57,14 @@ public final class Incidents {
     private static final long RECENT_SECONDS = 60;
 
     /**
-     * Spans of the last seconds may not have arrived yet, so their absence is no silence. SDKs
-     * export every five seconds, and collectors add their own delay.
+     * Spans of the last seconds may not have arrived yet, so their absence does not show that a
+     * service has stopped. SDKs export every five seconds, and collectors add their own delay.
      */
     private static final long ARRIVAL_SECONDS = 15;
 
     /**
-     * A query with a filter cannot use stored series and must count traces. It looks back less far
-     * if the time before the range has more traces than this.
+     * A query with a filter cannot use the time series that blocks have stored, and must count
+     * traces. It looks back less far if the time before the range has more traces than this.
      */
     private static final double FILTERED_TRACES = 1_000_000;
 
@@ -77,8 +77,8 @@ public final class Incidents {
     private static final long DAY_SECONDS = 86_400;
 
     /**
-     * The preferred least length of a baseline, in steps. A longer incident gets a baseline of its
-     * own length, up to an hour at the finest step.
+     * An incident is preferably compared with at least this many time steps before it. A longer
+     * incident is compared with a time of its own length, up to {@link TimeGrid#USUAL} steps.
      */
     private static final int BASELINE_STEPS = 4 * TimeGrid.SLICE;
 
@@ -103,15 +103,20 @@ public final class Incidents {
 
     private final Set<String> warnings = new LinkedHashSet<>();
 
-    /** The incidents that silenced a service in which the filter had matching traces. */
+    /**
+     * The incidents during which a service stopped sending spans, if the filter had matched traces
+     * of that service before.
+     */
     private final Set<DetectedIncident> silencing = new HashSet<>();
 
     /** The traces that the filter selects; null if there is no filter. */
     private Population filtered;
 
-    /** Optional content of a report, beyond the incidents and their figures. */
+    /** Optional content of a report, which takes further queries. */
     public enum Detail {
-        /** The attribute values that the affected calls share, for the first few incidents. */
+        /**
+         * The attribute values that the slow or failed calls share, for the first three incidents.
+         */
         ATTRIBUTES,
         /** The comparison of the first incident with the time before. */
         CHANGES
@@ -158,8 +163,9 @@ public final class Incidents {
         Optional<DetectedIncident> found = all.nearest(id);
         if (found.filter(DetectedIncident::isOngoing).isPresent()
                 && all.rangeEnd < session.now().getEpochSecond()) {
-            // The incident outlasts the first range. Search the longest range with the finest step,
-            // so that its figures reach as close to the present as possible.
+            // The incident outlasts the hour that was searched. Search six hours, the longest range
+            // that still has ten-second steps, so that its counts reach as close to the present as
+            // possible.
             all = new Incidents(session, Selection.of(query, start, start + 6 * hour));
             found = all.nearest(id);
         }
@@ -290,7 +296,7 @@ public final class Incidents {
     }
 
     /**
-     * Returns whether the traffic of a silence also stopped at about the same time on the day
+     * Returns whether traffic that has stopped also stopped at about the same time on the day
      * before.
      */
     private boolean isDaily(DetectedIncident silence) throws InterruptedException {
@@ -354,8 +360,9 @@ public final class Incidents {
     }
 
     /**
-     * Returns the selected traces in the time of an incident. If requests have failed all along,
-     * only the queried range is counted.
+     * Returns the traces in the time of an incident that match the query of {@code traces}. If
+     * requests have failed for as far back as was read and still do, only the queried range is
+     * counted.
      */
     private Population populationOf(DetectedIncident finding, Selection traces)
             throws InterruptedException {
@@ -382,9 +389,10 @@ public final class Incidents {
     }
 
     /**
-     * Chooses the time ranges for comparing an incident with its baseline. An incident of more than
-     * four steps loses its first and last step, which it covers only in part. The baseline avoids
-     * earlier incidents, since the recovery from one would look like a change.
+     * Chooses the time ranges for comparing an incident with a healthy time before it, the
+     * baseline. An incident of more than four steps loses its first and last step, which it covers
+     * only in part. The baseline avoids earlier incidents, since the recovery from one would look
+     * like a change.
      */
     private Comparison comparisonOf(DetectedIncident finding) {
         long length = finding.end() - finding.start();

@@ -11,20 +11,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds the release behind an anomaly: the service version in which most of its bad requests ran,
- * if that version was new.
+ * Finds the release behind an anomaly: the service version in which most of its failed or slow
+ * requests ran, if that version was new.
  */
 final class Releases {
 
     /**
      * A version counts as new if it appeared at most this many steps before the anomaly, since a
-     * rollout takes a while to do harm. At the finest step, this is 15 minutes.
+     * rollout takes a while to do harm. With steps of ten seconds, this is 15 minutes.
      */
     private static final int LEAD_STEPS = 3 * TimeGrid.SLICE;
 
     /**
-     * A version is blamed only if it served at least this share of the anomaly's first bad
-     * requests.
+     * A version is blamed only if it served at least this share of the failed or slow requests in
+     * the anomaly's first {@link TimeGrid#SLICE} steps.
      */
     private static final double MOST = 0.8;
 

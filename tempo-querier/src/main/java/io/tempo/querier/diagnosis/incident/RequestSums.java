@@ -1,10 +1,11 @@
 package io.tempo.querier.diagnosis.incident;
 
 /**
- * The sums over a set of requests. {@code stored} counts the stored requests; the other fields are
- * scaled up for sampling.
+ * Totals over a set of requests. {@code stored} is the number of requests that are stored; the
+ * other fields are scaled up to include those that sampling dropped.
  *
- * @param millis the time that the requests spent in their series, such as in one dependency
+ * @param calls the calls that the requests made to what is measured, such as one database
+ * @param millis the time that the requests spent in what is measured, or their whole duration
  */
 record RequestSums(double requests, double stored, double calls, double millis) {
 

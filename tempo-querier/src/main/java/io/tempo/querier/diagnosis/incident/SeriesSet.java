@@ -30,8 +30,8 @@ final class SeriesSet {
     private final TimeGrid grid;
 
     /**
-     * The stored series by their {@linkplain SeriesKey#pooled pooled} key, sorted so that the order
-     * does not depend on how the traces are stored.
+     * The stored time series, grouped by their key without its deployment and sampling weight. The
+     * keys are sorted, so that the order does not depend on how the traces are stored.
      */
     private final Map<SeriesKey, List<Term>> terms;
 
@@ -49,10 +49,10 @@ final class SeriesSet {
     }
 
     /**
-     * Indexes the series of a list.
+     * Indexes the time series of a list by their keys.
      *
-     * @param memory is told the bytes of the sums that are in use, and throws if they exceed the
-     *     limit
+     * @param memory is told how many bytes the {@link TimeSeries} that are built from this set
+     *     currently take, and throws if the query may not use that much memory
      */
     SeriesSet(TimeGrid grid, SeriesList list, LongConsumer memory) {
         this.memory = memory;
@@ -76,7 +76,7 @@ final class SeriesSet {
         return grid;
     }
 
-    /** Returns the {@linkplain SeriesKey#pooled pooled} keys of all series. */
+    /** Returns the keys of all time series, without their deployments and sampling weights. */
     Set<SeriesKey> keys() {
         return terms.keySet();
     }
@@ -94,14 +94,14 @@ final class SeriesSet {
         return byService.getOrDefault(service, List.of()).stream().filter(test).toList();
     }
 
-    /** Returns the sum of the series that have the given pooled keys. */
+    /** Adds up the time series with the given {@link #keys}, over all versions and environments. */
     TimeSeries sum(Collection<SeriesKey> keys) {
         return sum(keys, _ -> true);
     }
 
     /**
-     * Returns the sum of the series that have the given pooled keys and whose deployment passes a
-     * test.
+     * Adds up the time series with the given {@link #keys}, over the versions and environments that
+     * pass a test.
      */
     TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
         List<Term> some = termsOf(keys).filter(term -> test.test(term.key().deployment())).toList();
@@ -133,7 +133,8 @@ final class SeriesSet {
     }
 
     /**
-     * Returns the deployments that occur in the given series, sorted by environment and version.
+     * Returns the combinations of environment and version that occur in the time series with the
+     * given keys, in sorted order.
      */
     List<Deployment> deploymentsOf(Collection<SeriesKey> keys) {
         return termsOf(keys)
@@ -177,8 +178,8 @@ final class SeriesSet {
     }
 
     /**
-     * Accounts for the memory of the sums that a detector holds at the moment, on top of the cached
-     * ones.
+     * Reports that the caller holds {@code bytes} of {@link TimeSeries}, on top of those that this
+     * set caches. Throws if the query may not use that much memory.
      */
     void hold(long bytes) {
         memory.accept(trafficBytes + bytes);

@@ -13,32 +13,41 @@ import java.util.Map;
 interface Signal {
 
     /**
-     * Returns false if a step cannot have a bad request under any baseline, so that it can be
-     * skipped.
+     * Returns false if no request of a time step can count as failed or slow, whatever the hour
+     * before was like, so that the step can be skipped.
      */
     boolean mayBeBad(int step);
 
     /**
      * Returns the stored requests from step {@code from} to before step {@code to}, including those
-     * that are not classified.
+     * for which {@link #limitsAt} has no threshold.
      */
     double stored(int from, int to);
 
-    /** Returns the thresholds for bad requests in an anomaly that begins at the given step. */
+    /**
+     * Returns the thresholds that tell failed or slow requests from normal ones, for an anomaly
+     * that begins at the given step.
+     */
     Limits limitsAt(int step);
 
     /**
-     * Fixed thresholds that divide requests into good and bad ones. Ranges of steps include {@code
-     * from} and exclude {@code to}.
+     * Fixed thresholds that divide requests into normal ones and "bad" ones, which failed or were
+     * slow. Ranges of steps include {@code from} and exclude {@code to}.
      */
     interface Limits {
 
-        /** Returns all requests that these thresholds classify, whether good or bad. */
+        /**
+         * Returns the requests of all time series that have a threshold, whether they exceed it or
+         * not.
+         */
         RequestSums all(int from, int to);
 
         RequestSums bad(int from, int to);
 
-        /** Returns the lowest bucket that counts as bad, for each series that is classified. */
+        /**
+         * Returns, for each time series that has a threshold, the lowest duration bucket that
+         * counts as slow; 0 for a series of errors.
+         */
         Map<SeriesKey, Integer> buckets();
     }
 }

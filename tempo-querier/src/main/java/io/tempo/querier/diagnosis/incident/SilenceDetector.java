@@ -21,29 +21,30 @@ import java.util.stream.IntStream;
  */
 final class SilenceDetector {
 
-    /** During a silence, at most this share of the expected requests arrives. */
+    /** Traffic counts as stopped while at most this share of the expected requests arrives. */
     static final double SILENT_SHARE = 0.15;
 
     /**
-     * A silence must lack at least this many stored requests, or more if requests come in bursts.
+     * A stop in traffic is reported only if at least this many stored requests are missing, or more
+     * if requests come in bursts.
      */
     static final double LEAST_MISSING = 16;
 
     /**
-     * The requests must be missing within this many seconds of the start. Otherwise traffic has
-     * only faded, as it does at night.
+     * {@link #LEAST_MISSING} requests must be missing within this many seconds after traffic drops.
+     * Otherwise it has only faded, as it does at night.
      */
     private static final int SUDDEN_SECONDS = 900;
 
     static final int LEAST_STEPS = 3;
 
     /**
-     * If a service is silent because its callers stopped calling it, that is an incident only after
-     * this many steps.
+     * If a service sends no spans because its callers stopped calling it, that is an incident only
+     * after this many steps.
      */
     private static final int LONG_STEPS = 18;
 
-    /** A silence must be this many times as long as the usual pauses in the traffic. */
+    /** A stop in traffic must last this many times as long as the usual pauses in that traffic. */
     private static final int PAUSE_FACTOR = 3;
 
     /**
@@ -58,8 +59,8 @@ final class SilenceDetector {
     private final List<Anomaly> found = new ArrayList<>();
 
     /**
-     * A stream of requests to examine, with the exposure from which the expected number of requests
-     * follows.
+     * The requests of a service, a consumer or all services, with the measure from which their
+     * expected number follows: the elapsed time, or the messages sent.
      */
     private record Traffic(
             Anomaly.Kind kind,
@@ -84,8 +85,8 @@ final class SilenceDetector {
     }
 
     /**
-     * Returns the silences in the first {@code steps} steps. All spans of these steps must have
-     * arrived.
+     * Returns the periods in which traffic stopped, within the first {@code steps} time steps. All
+     * spans of these steps must have arrived.
      */
     static List<Anomaly> in(SeriesSet series, CallGraph graph, int steps) {
         SilenceDetector search = new SilenceDetector(series, graph, steps);
@@ -184,8 +185,8 @@ final class SilenceDetector {
         }
         RequestSums usual = requests.between(first, from);
         double storedRate = rate * usual.stored() / usual.requests();
-        // Choose the end with the highest likelihood ratio of a silent rate against the baseline
-        // rate.
+        // Choose the end that makes it most likely that requests came at SILENT_SHARE of their
+        // usual rate, rather than at that rate.
         int to = from;
         double best = 0;
         double lead = 0;
@@ -242,8 +243,9 @@ final class SilenceDetector {
     }
 
     /**
-     * Returns whether any service, however small, kept a good part of its baseline traffic between
-     * {@code from} and {@code to}.
+     * Returns whether any service, however small, kept over 30% of its usual request rate between
+     * the steps {@code from} and {@code to}. The usual rate is measured from the step {@code first}
+     * on.
      */
     private boolean anyGoesOn(int first, int from, int to) {
         return series.services().stream()
@@ -259,7 +261,7 @@ final class SilenceDetector {
     }
 
     /**
-     * Returns whether a service is silent only because its callers stopped calling it. If the
+     * Returns whether a service sends no spans only because its callers stopped calling it. If the
      * service were down, they would still try.
      */
     private boolean isLeftAlone(Traffic traffic, int first, int from, int to) {
@@ -320,8 +322,8 @@ final class SilenceDetector {
     }
 
     /**
-     * Returns the first step of the baseline: an hour before {@code step}, or later if there were
-     * no spans until then.
+     * Returns the first step of the time from which the usual request rate is measured: an hour
+     * before {@code step}, or later if there were no spans until then.
      */
     private int firstStepBefore(int step) {
         int first = Math.max(0, step - TimeGrid.USUAL);
@@ -332,9 +334,9 @@ final class SilenceDetector {
     }
 
     /**
-     * Returns a cautious baseline rate, in requests per unit of exposure. It is the lowest of the
-     * rate at the baseline's start, its median rate, and the rate at its end. So a batch job that
-     * began during the baseline has the rate 0.
+     * Returns a cautious estimate of the usual request rate from step {@code first} to {@code end},
+     * per time step or per message sent. It is the lowest of the rate at the start, the median
+     * rate, and the rate at the end. So a batch job that began in between has the rate 0.
      */
     private static double rate(Traffic traffic, int first, int end) {
         int length = Math.clamp((end - first) / 8, 1, TimeGrid.SLICE);
@@ -355,8 +357,9 @@ final class SilenceDetector {
     }
 
     /**
-     * Returns the length, in units of exposure, of a long but normal pause in the baseline, such as
-     * the pause between the runs of a job.
+     * Returns the length of a long but normal pause in the traffic from step {@code first} to
+     * {@code end}, such as the pause between the runs of a job. It is measured in time steps, or in
+     * messages sent.
      */
     private static double usualPause(Traffic traffic, double rate, int first, int end) {
         List<Double> pauses = new ArrayList<>();

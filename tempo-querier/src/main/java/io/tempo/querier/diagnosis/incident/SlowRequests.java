@@ -40,8 +40,8 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
- * Finds the traces of a selection that were slow in given series of routes, and summarizes them for
- * an incident. Not thread-safe.
+ * Finds the traces of a selection that were slow in given places, such as one route's database
+ * calls, and summarizes them for an incident. Not thread-safe.
  */
 public final class SlowRequests {
 
@@ -80,8 +80,8 @@ public final class SlowRequests {
         long micros;
 
         /**
-         * The spans with the lowest hashes of their trace keys. This choice does not depend on how
-         * the traces are stored.
+         * The {@link #KEPT} spans whose trace ids have the lowest hashes. This sample does not
+         * depend on how the traces are stored.
          */
         final TreeMap<Long, Span> some = new TreeMap<>();
 
@@ -106,7 +106,7 @@ public final class SlowRequests {
     }
 
     /**
-     * Finds the slow requests in the rows of a population.
+     * Finds the slow requests among a population's traces.
      *
      * @param slowBuckets see {@link ListSlowRequests}
      * @param expected roughly how many stored requests are slow
@@ -124,7 +124,8 @@ public final class SlowRequests {
                         : population.choice();
         double wanted =
                 Math.max(READ_TRACES / slow.session.tracesIn(time), LEAST_SLOW_REQUESTS / expected);
-        // Round the share up to a power of two, so that it stays the same while blocks are merged.
+        // Round the share of traces to read up to a power of two, so that it stays the same while
+        // blocks are merged.
         double share = wanted >= 1 ? 1 : Math.scalb(2.0, Math.getExponent(wanted));
         slow.extent = all.extent().withShare(Math.min(share, all.extent().share()));
         SelectedTraces choice =
@@ -167,7 +168,10 @@ public final class SlowRequests {
         session.hold(traces.memoryBytes());
     }
 
-    /** Returns whether all traces were read, and none of them has a sampling weight. */
+    /**
+     * Returns whether all traces were read, and none of the slow ones was sampled before it was
+     * stored.
+     */
     public boolean isExact() {
         return isExact;
     }

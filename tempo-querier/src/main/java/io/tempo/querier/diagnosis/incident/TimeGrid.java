@@ -11,17 +11,21 @@ import io.tempo.core.index.tracerows.RouteSeries;
 record TimeGrid(long firstSecond, int stepSeconds, int steps) {
 
     /**
-     * The number of steps in a slice, the unit in which a baseline is checked for outliers. At the
-     * finest step, a slice is five minutes.
+     * The number of time steps in a slice, which is five minutes with steps of ten seconds. When
+     * the hour before an anomaly is measured, slices with unusually many errors or slow requests
+     * are left out.
      */
     static final int SLICE = 30;
 
-    /** The number of steps in a baseline. At the finest step, this is one hour. */
+    /**
+     * The number of earlier time steps that a step is compared with. With steps of ten seconds,
+     * this is one hour.
+     */
     static final int USUAL = 12 * SLICE;
 
     /**
-     * The most steps in a queried range. A range of up to six hours gets the finest step, and a
-     * longer one gets longer steps.
+     * The most steps in a queried range. A range of up to six hours gets steps of ten seconds, and
+     * a longer one gets longer steps.
      */
     private static final int MAX_RANGE_STEPS = 6 * USUAL + SLICE;
 

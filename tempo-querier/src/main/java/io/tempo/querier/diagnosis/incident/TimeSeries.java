@@ -1,8 +1,9 @@
 package io.tempo.querier.diagnosis.incident;
 
 /**
- * The sum of several route series, kept as prefix sums over steps and buckets. So the requests of
- * any range of steps, at or above any bucket, are found in constant time. Immutable.
+ * Counts of requests by time step and duration bucket, added up from stored time series and kept as
+ * prefix sums. So the requests of any range of steps, at or above any bucket, are found in constant
+ * time. Immutable.
  */
 final class TimeSeries {
 
@@ -20,27 +21,30 @@ final class TimeSeries {
      */
     private final char[] rows;
 
-    /** Has one bit set for each bucket that has data. */
+    /** Has one bit set for each duration bucket that has data. */
     private final long buckets;
 
     private final int width;
 
     /**
-     * The prefix sums. For each row and bucket, they add up all earlier steps in that bucket and
-     * all higher buckets.
+     * The prefix sums. For each time step with data and each duration bucket, they add up the
+     * requests of all earlier steps in that bucket and all higher ones.
      */
     private final double[] sums;
 
     /**
-     * A source of cells, each with the requests of one step and bucket. It can be iterated more
-     * than once.
+     * A source of request counts, each for one time step and duration bucket. It can be iterated
+     * more than once.
      */
     @FunctionalInterface
     interface Cells {
         void forEach(Consumer consumer);
     }
 
-    /** Receives one cell. Each of its stored requests represents {@code weight} requests. */
+    /**
+     * Receives the counts of one time step and duration bucket. Because of sampling, each stored
+     * request stands for {@code weight} real ones.
+     */
     @FunctionalInterface
     interface Consumer {
         void accept(int step, int bucket, double weight, long requests, long calls, long micros);
@@ -84,16 +88,16 @@ final class TimeSeries {
     }
 
     /**
-     * Returns the sums from step {@code from} to before step {@code to}. The steps may lie outside
-     * the grid.
+     * Returns the totals of the requests from step {@code from} to before step {@code to}. Steps
+     * outside this series count as empty.
      */
     RequestSums between(int from, int to) {
         return between(from, to, 0);
     }
 
     /**
-     * Returns the sums from step {@code from} to before step {@code to}, for the requests in {@code
-     * bucket} or higher.
+     * Returns the totals from step {@code from} to before step {@code to}, for the requests whose
+     * duration is in {@code bucket} or a higher one.
      */
     RequestSums between(int from, int to, int bucket) {
         int start = position(from, bucket);
@@ -113,16 +117,16 @@ final class TimeSeries {
     }
 
     /**
-     * Returns the number of stored requests in {@code bucket} or higher, from step {@code from} to
-     * before step {@code to}.
+     * Returns the number of stored requests whose duration is in {@code bucket} or a higher one,
+     * from step {@code from} to before step {@code to}.
      */
     double stored(int from, int to, int bucket) {
         return sums[position(to, bucket) + STORED] - sums[position(from, bucket) + STORED];
     }
 
     /**
-     * Adds to {@code fields} the sums of all requests before {@code step} that are in {@code
-     * bucket} or higher.
+     * Adds to {@code fields} the four {@link RequestSums} totals of the requests before {@code
+     * step} whose duration is in {@code bucket} or a higher one.
      */
     void addBefore(int step, int bucket, double[] fields) {
         int at = position(step, bucket);
@@ -136,8 +140,8 @@ final class TimeSeries {
     }
 
     /**
-     * Raises {@code highest[step]} to the highest bucket that has a request in that step, for every
-     * step.
+     * Raises {@code highest[step]} to the highest duration bucket that has a request in that step,
+     * for every step.
      */
     void raiseToHighestBuckets(byte[] highest) {
         for (int step = 0; step < highest.length; step++) {
@@ -148,8 +152,8 @@ final class TimeSeries {
     }
 
     /**
-     * Returns the sums of the bucket that contains the median request of the given steps. The steps
-     * must have requests.
+     * Returns the totals of the requests in the duration bucket that contains the median of the
+     * given steps. The steps must have requests.
      */
     RequestSums median(int from, int to) {
         int start = position(from, 0) + REQUESTS;

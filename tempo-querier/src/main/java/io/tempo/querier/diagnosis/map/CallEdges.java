@@ -123,8 +123,8 @@ final class CallEdges {
     }
 
     /**
-     * Removes the edges to external servers that appear only in the last seconds, since their
-     * callee's spans may still arrive. Returns the number of calls removed.
+     * Removes the edges to external servers that appear only in the last {@link #ARRIVING_SECONDS}
+     * seconds, since their callee's spans may still arrive. Returns the number of calls removed.
      */
     private long removeArriving(Map<Ends, List<CallGroup>> edges, long nowSeconds)
             throws InterruptedException {

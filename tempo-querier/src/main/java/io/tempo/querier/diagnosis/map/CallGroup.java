@@ -42,18 +42,23 @@ record CallGroup(
         Count calls,
         List<Weighted> durations) {
     /**
-     * Smaller counts are treated as zero. They are rounding errors that remain when negative
-     * weights cancel all calls.
+     * A smaller number of calls is treated as zero. It is a rounding error that remains when all
+     * calls of a group were subtracted again, because their callee spans were found in other
+     * blocks.
      */
     private static final double LEAST_CALLS = 1e-3;
 
     /**
-     * A histogram of durations, each of which represents {@code weight} calls; see {@link
+     * A histogram of durations, each of which stands for {@code weight} calls. The weight is above
+     * 1 because of sampling, and negative for calls that are subtracted; see {@link
      * CallCounts.Group#weight}.
      */
     record Weighted(Histogram durations, double weight) {}
 
-    /** Returns the groups of calls in the given counts, without the requests. */
+    /**
+     * Returns the calls in the given counts, grouped by caller, target and outcome. The counts of
+     * requests to each service are skipped.
+     */
     static List<CallGroup> of(CallCounts counts) {
         Table<String, SpanType.Call, List<Weighted>> byCall = HashBasedTable.create();
         counts.groups()
@@ -82,8 +87,9 @@ record CallGroup(
     }
 
     /**
-     * Returns the calls in all traces of a time range, from the precomputed rollups. These count
-     * each fragment of a split trace separately, so the counts are marked as estimates.
+     * Returns the calls in all traces of a time range, from the span counts that indexes have
+     * precomputed. These do not connect a caller and a callee in different blocks, so the counts
+     * are marked as estimates.
      */
     static List<CallGroup> ofRollups(MapSource source, Selection time) throws InterruptedException {
         String count =

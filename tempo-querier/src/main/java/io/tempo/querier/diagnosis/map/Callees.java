@@ -29,8 +29,8 @@ final class Callees {
     private record Key(String caller, String address, String rpcService) {}
 
     /**
-     * Returns the target of a group's calls. A statement that names no database gets the caller's
-     * database, if the caller uses only one.
+     * Returns the target of a group's calls. A database call that names no database gets the
+     * caller's database, if the caller uses only one.
      */
     CallTarget targetOf(CallGroup group) {
         Set<CallTarget> known = databases.getOrDefault(group.caller(), Set.of());

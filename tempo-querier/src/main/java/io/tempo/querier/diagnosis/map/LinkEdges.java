@@ -39,8 +39,8 @@ final class LinkEdges {
     private static final int MAX_LINKS = 300;
 
     /**
-     * How many traces of a service are read in full to find all their links. {@link #BATCHES_READ}
-     * applies instead if one of them has several links.
+     * How many traces of a service are read in full to find all their links. If one of them has
+     * several links, as a batch of messages does, {@link #BATCHES_READ} traces are read.
      */
     private static final int TRACES_READ = 3;
 
@@ -63,7 +63,8 @@ final class LinkEdges {
                 traces.during(Math.max(traces.startSeconds(), end - RECENT_SECONDS), end);
         String busiest = " | count_over_time() by (%s) | topk(%d)".formatted(SERVICE, MAX_SERVICES);
         List<Edge> edges = new ArrayList<>();
-        // Drop the filter, since the precomputed rollups can count links only for all traces.
+        // Drop the filter, since the span counts that indexes have precomputed cannot be filtered
+        // by trace.
         for (Series series :
                 source.measure(SpanQueries.where(recent.everything(), HAS_LINK, busiest))) {
             String service = KeyValues.text(series.labels(), SERVICE);
@@ -83,7 +84,7 @@ final class LinkEdges {
             MapSource source, Selection recent, String service, String condition)
             throws InterruptedException {
         Set<String> services = new TreeSet<>();
-        // Sort by hash before applying the limit, so that it does not cut off all links of one
+        // Sort by hash before cutting to MAX_LINKS, so that the cut does not drop all links of one
         // sender.
         List<Link> links =
                 linksOf(source, recent, service, condition).stream()

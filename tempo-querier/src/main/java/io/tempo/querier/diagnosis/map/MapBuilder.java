@@ -37,7 +37,7 @@ public final class MapBuilder {
     private final Map<String, Node> nodes = new TreeMap<>();
     private final List<Edge> edges = new ArrayList<>();
 
-    /** The ids of the nodes whose figures are estimates. */
+    /** The ids of the nodes whose request counts are estimates. */
     private final Set<String> estimated = new HashSet<>();
 
     /** Creates a builder with an empty map. */
@@ -89,8 +89,8 @@ public final class MapBuilder {
     }
 
     /**
-     * Adds the rare calls that the sample of a long range missed, with their counts from the
-     * rollups.
+     * Adds the rare calls that were missed because only a sample of a long time range was read.
+     * Their counts come from the span counts that indexes have precomputed.
      */
     private void addRare(List<CallGroup> sampled) throws InterruptedException {
         Function<CallGroup, List<Object>> ends =
@@ -98,7 +98,7 @@ public final class MapBuilder {
         Set<List<Object>> known = new HashSet<>();
         sampled.forEach(group -> Collections.addAll(known, group.callerEnd(), ends.apply(group)));
         // A block may hold a call without the span that answers it, so compare unanswered calls
-        // only by the caller's end.
+        // only by what the caller's span says.
         CallGroup.ofRollups(source, traces).stream()
                 .filter(
                         group ->

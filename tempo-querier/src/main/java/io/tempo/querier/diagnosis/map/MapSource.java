@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 final class MapSource {
 
     /**
-     * The range is counted in this many steps, which is enough to tell when an {@link Outage}
-     * began.
+     * The queried time range is divided into this many steps, which is enough to tell when an
+     * {@link Outage} began.
      */
     private static final int STEPS = 60;
 
@@ -59,7 +59,8 @@ final class MapSource {
     }
 
     /**
-     * Runs a metrics query that gives one value for its whole range, without joining split traces.
+     * Runs a metrics query that gives one value for its whole range, without combining the spans
+     * that a trace has in different blocks.
      */
     List<Series> measure(Selection query) throws InterruptedException {
         MetricsAnswer answer =
@@ -75,8 +76,9 @@ final class MapSource {
 
     /**
      * Returns some of the map's traces in which a service has spans that meet a condition, each
-     * with one such span. In a large range with a filter, the traces are sampled from the index
-     * rows, since a search would join all split traces.
+     * with one such span. In a large range with a filter, the traces are sampled from their
+     * summaries in the indexes, since a search would have to put together every trace that is
+     * stored in several blocks.
      *
      * @param stages pipeline stages to append to the filter, each beginning with {@code |}
      */

@@ -31,8 +31,8 @@ record Outage(String service, long startSeconds, double failed, double growth) {
     private static final int MAX_OUTAGES = 3;
 
     /**
-     * Returns the worst outages that began in the population's range and still last at {@code
-     * settledSecond}. Later steps are ignored.
+     * Returns up to {@link #MAX_OUTAGES} outages, the worst first, that began in the population's
+     * time range and still last at {@code settledSecond}. Later time steps are ignored.
      */
     static List<Outage> ongoingIn(Population population, long settledSecond)
             throws InterruptedException {
@@ -77,8 +77,8 @@ record Outage(String service, long startSeconds, double failed, double growth) {
     }
 
     /**
-     * Returns whether it is significant that an edge has no calls during the outage, given its
-     * {@code callsBefore} calls before the outage.
+     * Returns whether an edge of the map with {@code callsBefore} calls before the outage should
+     * have had at least {@link #EVIDENCE} during it, so that having none is no chance.
      */
     boolean misses(long callsBefore) {
         return callsBefore * growth >= EVIDENCE;

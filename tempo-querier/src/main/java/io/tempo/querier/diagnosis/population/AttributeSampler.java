@@ -60,7 +60,7 @@ public final class AttributeSampler {
      * @param weight how many stored traces each sampled trace represents
      */
     public record Picked(DiagnosisSession session, List<Pick> picks, double weight) {
-        /** Returns the ids of the sampled traces, with the sources that hold them. */
+        /** Returns the ids of the sampled traces, with the blocks or segments that hold them. */
         public List<Located> traces() {
             return picks.stream().map(Pick::trace).toList();
         }
@@ -97,8 +97,8 @@ public final class AttributeSampler {
     }
 
     /**
-     * Creates a sampler for a population, and joins the population's split traces if that has not
-     * happened yet.
+     * Creates a sampler for a population. This puts together its traces that are stored in several
+     * blocks, if that has not happened yet.
      */
     public AttributeSampler(Population population) throws InterruptedException {
         this.population = population;
@@ -122,7 +122,7 @@ public final class AttributeSampler {
     }
 
     /**
-     * Samples up to {@code limit} traces in which some fragment passes {@code test} for one of the
+     * Samples up to {@code limit} traces whose spans in some block pass {@code test} for one of the
      * hashes.
      */
     public Picked pick(ListMatchingTraces.Test test, LongStream hashes, int limit)
@@ -132,8 +132,9 @@ public final class AttributeSampler {
         List<SourceFragments> scopes =
                 CountedRange.spread(population.range().rowGroups(choice.extent(), false));
         Map<Long, Pick> found = new HashMap<>();
-        // The share of the sampling hashes that all row groups have covered. A row group that
-        // reached the limit may have unlisted traces above its highest listed hash.
+        // Each trace has a pseudo-random number from 0 to 1, and each row group lists its matches
+        // with the lowest ones. This is the number up to which all lists are complete: a full list
+        // may have left out traces above its highest number.
         double[] share = {1};
         int asked = 0;
         while (asked < scopes.size() && found.size() < limit) {
@@ -175,8 +176,8 @@ public final class AttributeSampler {
     }
 
     /**
-     * Adds the traces of one job's result list to {@code found}, and returns the highest sampling
-     * hash in the list.
+     * Adds the traces of one job's result list to {@code found}, and returns the highest {@link
+     * ListMatchingTraces#SAMPLING_HASH} in the list.
      */
     private double add(
             ListMatchingTraces question,
@@ -215,8 +216,8 @@ public final class AttributeSampler {
     }
 
     /**
-     * Tests the errors of a split trace again after the join, since a single fragment cannot tell
-     * which of its errors were only passed on.
+     * Tests the errors of a trace again after its spans from several blocks were put together,
+     * since a single block cannot tell which errors were only passed on.
      */
     private boolean passes(ListMatchingTraces question, JoinedTrace trace) {
         return !ListMatchingTraces.hasAny(trace.errors(), excluded)
@@ -225,8 +226,9 @@ public final class AttributeSampler {
     }
 
     /**
-     * Adds split traces whose wanted error the jobs could not see. Some errors, such as time-outs,
-     * get their final key only in the join.
+     * Adds the traces whose wanted error no job could see, because they are stored in several
+     * blocks. Some errors, such as time-outs, get their final {@link ErrorKey} only when those
+     * parts are put together.
      */
     private void addJoinedErrors(ListMatchingTraces question, Map<Long, Pick> found) {
         for (int number = 0; number < joined.size() && found.size() < question.limit(); number++) {
@@ -249,7 +251,10 @@ public final class AttributeSampler {
         }
     }
 
-    /** Returns those of the given trace keys that belong to the population. */
+    /**
+     * Returns those of the given trace keys (hashes of id and tenant) whose traces belong to the
+     * population.
+     */
     public Set<Long> among(LongStream keys) throws InterruptedException {
         HashIndex wanted = HashIndex.of(keys);
         Set<Long> found = new HashSet<>();

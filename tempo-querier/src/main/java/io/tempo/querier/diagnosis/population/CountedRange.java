@@ -30,14 +30,14 @@ import java.util.stream.IntStream;
 
 /**
  * The sources (blocks, segments or partitions) that hold the traces of a time range, and the traces
- * that are split across these sources. A range does not depend on the filter, unless it is too
+ * that have spans in several of these. A range does not depend on the filter, unless it is too
  * large to be read completely. Not thread-safe.
  */
 public final class CountedRange {
     private static final long SECOND = 1_000_000_000;
 
     /**
-     * The choices for how many seconds before and after the range to look for fragments of its
+     * The choices for how many seconds before and after the range to look for further spans of its
      * traces. The longest that adds at most {@link #NEAR_TRACES} traces is used, or else the
      * shortest.
      */
@@ -47,8 +47,8 @@ public final class CountedRange {
     private static final long NEAR_TRACES = 300_000;
 
     /**
-     * A range with too many traces is sampled. The sample's size is the limit on traces divided by
-     * this number.
+     * If a range has more traces than {@link DiagnosisSession.Limits#traces} allows, only a sample
+     * is read. Its size is that limit divided by this number.
      */
     private static final int SAMPLE_PART = 5;
 
@@ -59,20 +59,20 @@ public final class CountedRange {
     private static final long SMALL_TRACES = 200_000;
 
     /**
-     * The estimated memory that a join needs for each orphan, including the other fragments of its
-     * trace.
+     * The estimated memory for putting together traces that are stored in several blocks, for each
+     * span whose parent is in another block.
      */
     private static final long BYTES_PER_ORPHAN = 120;
 
     /**
-     * The memory for joins is divided by this number, since one request may need the joins of two
-     * ranges and a join of their calls.
+     * The memory for putting together traces from several blocks is divided by this number, since
+     * one request may do that for two time ranges, and once more for their calls.
      */
     private static final int JOINS_PER_REQUEST = 3;
 
     /**
-     * Limits the orphans of a join. Each job receives all of them in three Bloom filters, which
-     * must fit in one message between components.
+     * The most spans with a parent in another block that one query follows up. Each job receives
+     * all of them in three Bloom filters, which must fit in one message between components.
      */
     private static final long MAX_ORPHANS = 1_200_000;
 
@@ -83,8 +83,8 @@ public final class CountedRange {
     private JoinedSplitTraces joined;
 
     /**
-     * The orphans of a range. The share of {@code extent} has been lowered if the orphans of all
-     * traces would not fit in memory.
+     * The spans of a time range whose parent is not in the same block. If those of all traces would
+     * not fit in memory, {@code extent} has a lower share of traces than was planned.
      */
     record Listed(TraceRange extent, OrphanSpans orphans) {}
 
@@ -96,8 +96,8 @@ public final class CountedRange {
     }
 
     /**
-     * Finds the sources for the time range of a selection, and decides which share of their traces
-     * to read.
+     * Finds the blocks and the recent data for the time range of a selection, and decides which
+     * share of their traces to read.
      */
     static CountedRange of(DiagnosisSession session, Selection selection)
             throws InterruptedException {
@@ -128,8 +128,8 @@ public final class CountedRange {
     }
 
     /**
-     * Returns the sources that may match the filter according to their indexes, and the sources
-     * within {@code reach} seconds of those.
+     * Returns the blocks and other sources that may match the filter according to their indexes,
+     * and the sources within {@code reach} seconds of those.
      */
     private static List<SourceFragments> nearMatches(
             DiagnosisSession session,
@@ -150,14 +150,18 @@ public final class CountedRange {
                 first - margin, Math.max(first, source.times().max() / SECOND) + margin);
     }
 
-    /** Returns the sources that have spans within {@code margin} seconds of a range. */
+    /**
+     * Returns the blocks and other sources that have spans within {@code margin} seconds of a
+     * range.
+     */
     static List<SourceFragments> near(
             List<SourceFragments> sources, TraceRange extent, long margin) {
         return sources.stream().filter(source -> shareIn(source, extent, margin) > 0).toList();
     }
 
     /**
-     * Returns the share of a source's time span that lies within {@code margin} seconds of a range.
+     * Returns the share of the time covered by a block or another source that lies within {@code
+     * margin} seconds of a range.
      */
     private static double shareIn(SourceFragments source, TraceRange extent, long margin) {
         Range<Long> own = secondsOf(source, 0);
@@ -166,7 +170,10 @@ public final class CountedRange {
         return Math.max(0, to - from + 1.0) / (own.upperEndpoint() - own.lowerEndpoint() + 1.0);
     }
 
-    /** Estimates how many traces the sources have within {@code margin} seconds of a range. */
+    /**
+     * Estimates how many traces the given blocks and other sources have within {@code margin}
+     * seconds of a range.
+     */
     static double traces(List<SourceFragments> sources, TraceRange extent, long margin) {
         return sources.stream()
                 .mapToDouble(one -> shareIn(one, extent, margin) * tracesOf(one))
@@ -180,8 +187,8 @@ public final class CountedRange {
     }
 
     /**
-     * Returns a range over the same time that reads only the fragments with errors: all of them, if
-     * memory allows.
+     * Returns a range over the same time that reads a trace only in the row groups in which it has
+     * errors. It reads all such traces, if memory allows.
      */
     CountedRange ofErrors() {
         return session.shared(
@@ -198,7 +205,8 @@ public final class CountedRange {
 
     /**
      * Returns a cheap sample of a time range: a few row groups, spread evenly over the time, with
-     * about {@code traces} traces in all. Split traces are not joined.
+     * about {@code traces} traces in all. Traces that are stored in several blocks are not put
+     * together.
      */
     static CountedRange sketchOf(DiagnosisSession session, Selection time, long traces)
             throws InterruptedException {
@@ -224,21 +232,22 @@ public final class CountedRange {
         return range;
     }
 
-    /** Returns a key that is equal for ranges that read the same rows. */
+    /** Returns a key that is equal for ranges that read the same traces from the same blocks. */
     Object identity() {
         return List.of(planned, Lists.transform(sources, SourceFragments::key).stream().toList());
     }
 
     /**
-     * Returns whether the range has so few traces that reading the spans of any of them is cheap.
+     * Returns whether the range has at most {@link #SMALL_TRACES} traces, so that reading the spans
+     * of any of them is cheap.
      */
     boolean isSmall() {
         return traces(sources, planned, 0) <= SMALL_TRACES;
     }
 
     /**
-     * Returns whether fragments are looked for as far outside the range as an ordinary search looks
-     * for them.
+     * Returns whether further spans of the range's traces are looked for as far outside the range
+     * as an ordinary search looks for them.
      */
     boolean hasFullReach() {
         return planned.reachSeconds() == REACHES.getFirst();
@@ -248,7 +257,7 @@ public final class CountedRange {
      * Returns the row groups in the time of {@code extent}, each to be read by a job of its own.
      *
      * @param withNeighbours whether to include row groups just outside the time, which may hold
-     *     other fragments of its traces
+     *     further spans of its traces
      */
     public List<SourceFragments> rowGroups(TraceRange extent, boolean withNeighbours) {
         return rowGroups(near(sources, extent, withNeighbours ? extent.reachSeconds() : 0), extent);
@@ -263,8 +272,8 @@ public final class CountedRange {
                 scopes.add(source);
                 continue;
             }
-            // A sample consists of the first rows of a block. Add 10%, since row groups differ a
-            // little in size.
+            // A sample consists of the first traces of a block, so only its first row groups are
+            // read. Add 10%, since row groups differ a little in size.
             double share = extent.onlyErrors() ? 1 : Math.min(1, 1.1 * extent.share());
             for (int group = 0; group < share * groups; group++) {
                 // Leave the last range open: metadata from another writer may list fewer row groups
@@ -289,7 +298,10 @@ public final class CountedRange {
         };
     }
 
-    /** Orders sources so that every prefix of the list is spread evenly over their time. */
+    /**
+     * Orders blocks or row groups so that every prefix of the list is spread evenly over their
+     * time.
+     */
     static List<SourceFragments> spread(List<SourceFragments> scopes) {
         List<SourceFragments> byTime =
                 scopes.stream()
@@ -315,8 +327,9 @@ public final class CountedRange {
     }
 
     /**
-     * Returns the orphans of the range, which identify the traces that may be split. If they do not
-     * fit in memory, it retries with a smaller share of the traces.
+     * Returns the spans whose parent is not in the same block, which identify the traces that may
+     * be stored in several blocks. If they do not fit in memory, it retries with a smaller share of
+     * the traces.
      */
     Listed listed() throws InterruptedException {
         long fitting =
@@ -352,9 +365,9 @@ public final class CountedRange {
     }
 
     /**
-     * Returns the split traces of the range, and joins them on first use. The join is shared with
-     * other requests if all sources are blocks, which cannot change, or if the session allows
-     * sharing.
+     * Returns the traces that may be stored in several blocks, and puts them together on first use.
+     * The result is shared with other requests if the range has only blocks, which cannot change,
+     * or if the session allows sharing.
      */
     JoinedSplitTraces joined() throws InterruptedException {
         if (joined == null) {
@@ -382,8 +395,9 @@ public final class CountedRange {
     }
 
     /**
-     * Returns the block identity of each source, for the key of a shared join. A source keeps its
-     * own key when it becomes a block, although it may have more spans by then.
+     * Returns the identity of each source that is a block, for the cache key under which {@link
+     * #joined} shares its result. The sources' own keys are not enough: recent data keeps its key
+     * when it becomes a block, although it may have more spans by then.
      */
     private List<Optional<BlockIdentity>> blockIdentities() {
         return sources.stream().map(one -> one.source().block().map(BlockMeta::identity)).toList();

@@ -38,8 +38,8 @@ import java.util.stream.Collectors;
  */
 public final class DiagnosisSession {
     /**
-     * Each search gets the memory limit divided by this number, since a request keeps the results
-     * of all its searches until it ends.
+     * Each search may use the memory limit of a response divided by this number, since a request
+     * keeps the results of all its searches until it ends.
      */
     private static final int SEARCHES_PER_REQUEST = 4;
 
@@ -49,8 +49,8 @@ public final class DiagnosisSession {
     private static final long POSITION_BYTES = 500;
 
     /**
-     * The memory to budget for each cell of a route series. It allows for a list that holds twice
-     * its cells, and for two lists in one request.
+     * The memory to budget for each time step and duration bucket of a route's time series. It
+     * allows for a {@link SeriesList} to grow to twice its limit, and for two lists in one request.
      */
     private static final long SERIES_BYTES_PER_CELL = 80;
 
@@ -66,10 +66,11 @@ public final class DiagnosisSession {
      * Limits how much a diagnosis reads before it falls back to estimates.
      *
      * @param traces a range with more traces is sampled; with a filter, the limit is half of this
-     * @param testedSplitTraces the most split traces that are read to test a filter that relates
-     *     spans to each other
-     * @param unsureTraces the most split traces that are read because their rows leave the outcome
-     *     open; in a large range, a hundredth of this
+     * @param testedSplitTraces the most traces stored in several blocks that are read to test a
+     *     filter that relates spans to each other
+     * @param unsureTraces the most traces stored in several blocks that are read because their
+     *     summaries leave the outcome open; in a range with over 200,000 traces, a hundredth of
+     *     this
      */
     public record Limits(long traces, int testedSplitTraces, int unsureTraces) {
         /** The default limits. At 30,000 spans a second, 20 million traces are about two hours. */
@@ -80,8 +81,8 @@ public final class DiagnosisSession {
      * Creates the session of one request.
      *
      * @param now the time at which the request arrived
-     * @param sharesJoins whether the session may reuse another request's join of split traces,
-     *     although spans may have arrived since
+     * @param sharesJoins whether the session may reuse the traces that another request has put
+     *     together from several blocks, although spans may have arrived since
      */
     public DiagnosisSession(PageQueries queries, Instant now, Limits limits, boolean sharesJoins) {
         this.queries = queries;
@@ -109,8 +110,8 @@ public final class DiagnosisSession {
     }
 
     /**
-     * Returns this session's earlier range with the same sources and extent, or else registers and
-     * returns the given range.
+     * Returns an earlier range of this session that reads the same traces, so that its work is
+     * reused. If there is none, it registers and returns the given range.
      */
     CountedRange shared(CountedRange range) {
         return ranges.computeIfAbsent(range.identity(), _ -> range);
@@ -131,8 +132,8 @@ public final class DiagnosisSession {
     }
 
     /**
-     * Accounts for memory that a join keeps until the request ends. Joins have a limit of their
-     * own.
+     * Accounts for memory that is kept until the request ends for traces put together from several
+     * blocks, or for time series. These have a memory limit of their own.
      */
     void keepJoin(long bytes) {
         joinBytes += bytes;
@@ -140,8 +141,8 @@ public final class DiagnosisSession {
     }
 
     /**
-     * Accounts for memory that the request uses briefly, against the separate limit for joins and
-     * route series.
+     * Accounts for memory that the request uses briefly, against the separate limit for time series
+     * and for traces put together from several blocks.
      */
     public void holdJoin(long bytes) {
         queries.holdJoins(joinBytes + bytes);
@@ -154,8 +155,8 @@ public final class DiagnosisSession {
     }
 
     /**
-     * Runs a search on the given traces, each joined from its fragments, and returns the ids of the
-     * matches.
+     * Runs a search on the given traces, each with its spans from all blocks, and returns the ids
+     * of the matches.
      */
     Set<TraceId> among(Selection search, Collection<Located> traces) throws InterruptedException {
         return queries
@@ -205,8 +206,8 @@ public final class DiagnosisSession {
     }
 
     /**
-     * Adds up the precomputed counts that blocks have stored for all traces. Each fragment of a
-     * split trace is counted separately.
+     * Adds up the precomputed counts that blocks have stored for all traces. A trace that is stored
+     * in several blocks is counted in each of them.
      */
     public CountTable sums(CountPlan plan) throws InterruptedException {
         SumStoredCounts question = new SumStoredCounts(plan);
@@ -252,8 +253,9 @@ public final class DiagnosisSession {
     }
 
     /**
-     * Returns an empty list for route series with the given step. Its size is limited so that
-     * memory remains for joins.
+     * Returns an empty list for the time series of routes, with the given step. Its size is
+     * limited, because it shares its memory with the traces that are put together from several
+     * blocks.
      */
     SeriesList newSeriesList(int stepSeconds) {
         long cells = queries.maxJoinBytes() / SERIES_BYTES_PER_CELL;

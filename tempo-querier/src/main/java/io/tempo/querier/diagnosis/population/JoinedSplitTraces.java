@@ -26,14 +26,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The traces of a {@link CountedRange} that may be split, each joined from its fragments, with its
- * outcome and errors. Immutable.
+ * The traces of a {@link CountedRange} that may be stored in several blocks, each put together from
+ * these blocks' summaries, with its outcome and errors. Immutable.
  */
 final class JoinedSplitTraces implements Weighed {
     private static final int ERROR_BYTES = 250;
 
     /**
-     * In a large range, the limit on split traces whose spans are read is divided by this number.
+     * In a range with over 200,000 traces, {@link DiagnosisSession.Limits#unsureTraces} is divided
+     * by this number, since reading the spans of a trace costs more there.
      */
     private static final int LARGE_RANGE_PART = 100;
 
@@ -52,8 +53,9 @@ final class JoinedSplitTraces implements Weighed {
     }
 
     /**
-     * Fetches and joins the fragments of a range. If only a few traces have an outcome that their
-     * rows leave open, it reads their spans to decide.
+     * Fetches the summaries of the traces that may be stored in several blocks, and puts each trace
+     * together. If the summaries leave the outcome open for no more traces than {@link
+     * DiagnosisSession.Limits#unsureTraces} allows, it reads their spans to decide.
      */
     static JoinedSplitTraces read(DiagnosisSession session, CountedRange range)
             throws InterruptedException {
@@ -89,8 +91,8 @@ final class JoinedSplitTraces implements Weighed {
     }
 
     /**
-     * Finds the outcome of each trace with errors from its rows, and returns the traces in the
-     * range whose outcome is only a guess.
+     * Finds the outcome of each trace with errors from its summaries in each block, and returns the
+     * traces in the range whose outcome is only a guess.
      */
     private List<Integer> judge() {
         List<Integer> unsure = new ArrayList<>();
@@ -141,7 +143,10 @@ final class JoinedSplitTraces implements Weighed {
         return join.key(trace);
     }
 
-    /** Returns the number of the trace with the given key; -1 if that trace is not split. */
+    /**
+     * Returns the number of the trace with the given key (a hash of id and tenant); -1 if it is not
+     * among the traces that may be stored in several blocks.
+     */
     int find(long key) {
         return join.find(key);
     }
@@ -150,7 +155,7 @@ final class JoinedSplitTraces implements Weighed {
         return judgements[trace] != null;
     }
 
-    /** Returns whether a trace has more than one fragment. */
+    /** Returns whether a trace was really found in more than one block or segment. */
     boolean isSplit(int trace) {
         return join.isSplit(trace);
     }

@@ -13,7 +13,8 @@ import java.util.Set;
 
 /**
  * The number of spans and of failed spans for each operation of a population, scaled up for
- * sampling before storage. Split traces do not affect the span counts. Immutable.
+ * sampling before storage. It does not matter to the span counts whether a trace is stored in
+ * several blocks. Immutable.
  */
 public final class OperationCounts {
 
@@ -59,7 +60,10 @@ public final class OperationCounts {
         }
     }
 
-    /** Returns whether each operation of the service was counted separately. */
+    /**
+     * Returns whether each operation of the service was counted separately, and none under {@link
+     * Stratum#OTHER_OPERATIONS}.
+     */
     public boolean tellsApart(String service) {
         return !uncounted.contains(service) && !uncounted.contains("");
     }
@@ -68,14 +72,17 @@ public final class OperationCounts {
         return counts.getOrDefault(spans, 0.0);
     }
 
-    /** Returns the number of spans of an operation; 0 if its service was not counted. */
+    /**
+     * Returns the number of spans of an operation; 0 if its service has too many operations to
+     * count separately.
+     */
     public double spansOf(Operation operation) {
         return of(new Spans(operation.service(), operation.name(), false)) + failuresOf(operation);
     }
 
     /**
-     * Returns the number of an operation's spans that have an error; 0 if its service was not
-     * counted.
+     * Returns the number of an operation's spans that have an error; 0 if its service has too many
+     * operations to count separately.
      */
     public double failuresOf(Operation operation) {
         return of(new Spans(operation.service(), operation.name(), true));

@@ -33,9 +33,9 @@ import java.util.stream.LongStream;
 /**
  * The traces that a {@link Selection} (a time range and a filter) covers, counted from their rows:
  * the per-trace, per-error and per-span summaries in a block's index. Jobs count the traces that
- * are stored in one piece. This class joins and counts the split ones. The counts are exact unless
- * {@link #isExact} says otherwise. Each kind of count is computed when it is first needed. Not
- * thread-safe.
+ * lie wholly in one block. This class puts together and counts those that are stored in several.
+ * The counts are exact unless {@link #isExact} says otherwise. Each kind of count is computed when
+ * it is first needed. Not thread-safe.
  */
 public final class Population {
     /** The warning to show when traces were sampled before they were stored. */
@@ -50,10 +50,10 @@ public final class Population {
     private final Selection selection;
     private final CountedRange range;
 
-    /** The time range, the steps, and the kinds of per-trace counts to compute. */
+    /** The time range, its steps, and whether traces, requests or errors are to be counted. */
     private final CountPlan plan;
 
-    /** The selected traces; null until the filter has been tested. */
+    /** Tells which traces pass the filter; null until the filter has been tested. */
     private SelectedTraces choice;
 
     private TraceCounts counts;
@@ -69,11 +69,14 @@ public final class Population {
         final ErrorCounts errors = new ErrorCounts();
         final StratumSizes strata = new StratumSizes();
 
-        /** The operations that have errors in split traces whose outcome is only a guess. */
+        /**
+         * The operations that have errors in traces whose outcome is only a guess, because they are
+         * stored in several blocks and their spans were not read.
+         */
         final Set<Operation> unsure = new HashSet<>();
 
         /**
-         * Whether the root of some request may lie further outside the range than fragments were
+         * Whether the root of some request may lie further outside the range than its spans were
          * looked for.
          */
         boolean mayLackRoots;
@@ -124,7 +127,8 @@ public final class Population {
 
     /**
      * Returns the population of the same filter in another time range, counted in a single step. If
-     * that range lies within this one, the join of split traces and the filter's result are reused.
+     * that range lies within this one, the work of testing the filter and of putting traces
+     * together from several blocks is reused.
      */
     public Population during(long start, long end, Kind... kinds) throws InterruptedException {
         Selection part = selection.during(start, end);
@@ -161,7 +165,7 @@ public final class Population {
         return plan;
     }
 
-    /** Returns the sources that hold this population's traces. */
+    /** Returns the blocks and the recent data that hold this population's traces. */
     public CountedRange range() {
         return range;
     }
@@ -239,7 +243,7 @@ public final class Population {
                         .forEach(all.unsure::add);
             }
             // A message may have waited in its queue for so long that its producer lies outside the
-            // time that was searched for fragments.
+            // time that was searched for the trace's other spans.
             all.mayLackRoots |=
                     !range.hasFullReach()
                             && trace.top().kind() == SpanKind.CONSUMER
@@ -248,7 +252,11 @@ public final class Population {
         }
     }
 
-    /** Returns how many stored traces each selected split trace represents. */
+    /**
+     * Returns the factor by which to scale up the count of traces that are stored in several blocks
+     * and pass the filter. It is above 1 if only a sample of them was read, or tested against the
+     * filter.
+     */
     public static double splitWeight(SelectedTraces choice) {
         return choice.splitWeight() / choice.extent().share();
     }
@@ -272,7 +280,10 @@ public final class Population {
         return counts().countTable;
     }
 
-    /** Returns the number of traces in each sampling stratum. */
+    /**
+     * Returns the number of traces for each first error or root operation, from which sampling
+     * rates are computed.
+     */
     public StratumSizes strata() throws InterruptedException {
         return counts().strata;
     }
@@ -287,7 +298,7 @@ public final class Population {
 
     /**
      * Returns the error counts. Without a filter, all errors are counted, even if the range is so
-     * large that the other traces are sampled.
+     * large that only a sample of the other traces is read.
      */
     public ErrorCounts errors() throws InterruptedException {
         return ofErrors().counts().errors;
@@ -307,13 +318,17 @@ public final class Population {
     }
 
     /**
-     * Returns whether errors may be missing from {@link #errors}, or be counted under coarser keys.
+     * Returns whether errors may be missing from {@link #errors}, or be counted together because
+     * there are too many different ones.
      */
     public boolean mayLackErrors() throws InterruptedException {
         return !ofErrors().isCertain() || errors().isCut();
     }
 
-    /** Returns whether the operation has errors in split traces whose outcome is only a guess. */
+    /**
+     * Returns whether the operation has errors in traces whose outcome is only a guess, because
+     * they are stored in several blocks and their spans were not read.
+     */
     public boolean isUnsureOf(Operation operation) throws InterruptedException {
         return ofErrors().counts().unsure.contains(operation);
     }
@@ -409,7 +424,8 @@ public final class Population {
     }
 
     /**
-     * Returns whether the range has so few traces that a search can afford to join all split ones.
+     * Returns whether the range has at most 200,000 traces, so that a search can afford to put
+     * together all that are stored in several blocks.
      */
     public boolean isSmall() {
         return range.isSmall();

@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides which split traces a filter selects. Most filters select a trace if they match any one of
- * its fragments. A filter that relates spans, such as {@code {a} >> {b}}, may match only across
- * fragments. Then the fragments just narrow down the candidates, and a bounded number of candidates
- * is read and tested. Not thread-safe.
+ * Decides which of the traces that are stored in several blocks pass a filter. Most filters select
+ * a trace if they match its spans in any one block. A filter that relates spans, such as {@code {a}
+ * >> {b}}, may match only across blocks. Then the blocks just narrow down the candidates, and up to
+ * {@link DiagnosisSession#maxTested} of these are read and tested. Not thread-safe.
  */
 final class SplitTraceFilter {
     private static final int MAX_FRAGMENT_FILTERS = 3;
@@ -27,12 +27,15 @@ final class SplitTraceFilter {
     private final boolean relatesSpans;
 
     /**
-     * The filter itself, followed by simpler filters that some fragment of every matching trace
-     * must pass.
+     * The filter itself, followed by simpler filters that every matching trace must pass in at
+     * least one of its blocks.
      */
     private final List<String> tests = new ArrayList<>();
 
-    /** For each trace, bit {@code i} is set if one of its fragments passes test {@code i}. */
+    /**
+     * For each trace, bit {@code i} is set if its spans in some block pass element {@code i} of
+     * {@link #tests}.
+     */
     private final byte[] passed;
 
     /** For each trace, the two halves of its id. Empty unless the filter relates spans. */
@@ -51,8 +54,8 @@ final class SplitTraceFilter {
     }
 
     /**
-     * Returns the query that counts the unsplit traces and runs the tests on the fragments of split
-     * ones.
+     * Returns the query that counts the traces which lie wholly in one block, and runs the {@link
+     * #tests} on each block's part of the other traces.
      */
     CountTraces question(SelectedTraces undecided, CountPlan plan) {
         return new CountTraces(undecided, plan, tests, relatesSpans);
@@ -73,8 +76,8 @@ final class SplitTraceFilter {
     }
 
     /**
-     * Returns the selection with its split traces decided. Call it after the results of all jobs
-     * were added.
+     * Returns {@code undecided} completed by the list of the traces in several blocks that pass the
+     * filter. Call it after the results of all jobs were added.
      */
     SelectedTraces decide(SelectedTraces undecided, DiagnosisSession session)
             throws InterruptedException {

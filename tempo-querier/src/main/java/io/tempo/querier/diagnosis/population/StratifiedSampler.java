@@ -38,7 +38,8 @@ import java.util.Set;
  */
 public final class StratifiedSampler {
     /**
-     * The number of traces to sample uniformly from all traces, before small strata get extra ones.
+     * The number of traces to sample uniformly from all traces, before rare errors and rare root
+     * operations get extra ones.
      */
     private static final int TRACES = 1000;
 
@@ -51,20 +52,21 @@ public final class StratifiedSampler {
     private static final int TRACES_PER_ROOT = 12;
 
     /**
-     * Limits the extra traces for all errors together. The same limit applies separately to all
-     * root operations.
+     * The most traces that are sampled for all errors together, beyond the uniform sample. The same
+     * limit applies separately to all root operations.
      */
     private static final int FURTHER_TRACES = 1200;
 
     /**
-     * If there are many strata, the largest still get this many traces each, and the rest are
-     * sampled only at the uniform rate.
+     * If there are many different errors or root operations, the most frequent still get this many
+     * traces each, and the rest are sampled only at the uniform rate.
      */
     private static final int LEAST_TRACES = 4;
 
     /**
-     * If fewer traces than this are expected from a stratum, it may get none by chance. Its traces
-     * are then weighted by the inverse of the rate, rather than by the number drawn.
+     * If fewer sampled traces than this are expected for an error or a root operation, it may get
+     * none by chance. Its traces are then weighted by the inverse of the sampling rate, rather than
+     * by the number drawn.
      */
     private static final int RELIABLE_TRACES = 8;
 
@@ -79,15 +81,15 @@ public final class StratifiedSampler {
     private final Map<Long, Double> counts;
     private final SamplingRates rates;
 
-    /** A sampled trace, with its fragments and the sources that hold them. */
+    /** A sampled trace, with its spans from each block and the keys of these blocks. */
     private record Drawn(
             TraceId id, List<CallTreeBuilder.Fragment> fragments, Set<Object> sources) {}
 
     /**
      * Computes the sampling rates for a population.
      *
-     * @param favoured error strata that get their full number of traces, however many other strata
-     *     there are
+     * @param favoured the {@linkplain StratumSizes#stratumOf ids} of errors that get {@link
+     *     #TRACES_PER_ERROR} traces, however many other errors there are
      */
     public StratifiedSampler(Population population, Set<Long> favoured)
             throws InterruptedException {
@@ -213,7 +215,10 @@ public final class StratifiedSampler {
         }
     }
 
-    /** Returns how many stored traces each sampled trace represents, by trace key. */
+    /**
+     * Returns how many stored traces each sampled trace represents, by the hash of its id and
+     * tenant.
+     */
     private Map<Long, Double> weightsOf(Map<Long, CountedTrace> traces) {
         Map<Long, Double> stored = new HashMap<>();
         counts.forEach(

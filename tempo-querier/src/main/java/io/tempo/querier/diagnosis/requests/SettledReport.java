@@ -18,26 +18,28 @@ import java.util.LongSummaryStatistics;
  */
 public record SettledReport(boolean busy, long endUnixMs) {
     /**
-     * A server is busy if more spans than this lack their rows. For fewer, rows can be built in a
-     * fraction of a second.
+     * A server is busy if more spans than this are in memory without the summaries that a diagnosis
+     * counts. For fewer, the summaries can be built in a fraction of a second.
      */
     private static final long BUSY_SPANS = 100_000;
 
     /**
-     * The end lies this long before the first arrival of a span without rows. SDKs export every
-     * five seconds, and a diagnosis also reads a little beyond the end of its range.
+     * {@link #endUnixMs} lies this long before the arrival of the first span that has no summary
+     * yet. SDKs export every five seconds, and a diagnosis also reads a little beyond the end of
+     * its range.
      */
     private static final long EXPORT_MILLIS = 10_000;
 
     private static final long MAX_AGE_MILLIS = 50_000;
 
     /**
-     * The end is rounded down to a multiple of this, so that requests within a few seconds have the
-     * same range and can share their joins of split traces.
+     * {@link #endUnixMs} is rounded down to a multiple of this, so that requests within a few
+     * seconds have the same time range and can share the work of putting traces together from
+     * several blocks.
      */
     private static final long STEP_MILLIS = 5_000;
 
-    /** Computes the report by querying all sources that hold spans in memory. */
+    /** Computes the report by asking how many of the spans in memory have no summaries yet. */
     public static SettledReport of(DiagnosisSession session) throws InterruptedException {
         long now = session.now().toEpochMilli();
         LongSummaryStatistics spans = new LongSummaryStatistics();

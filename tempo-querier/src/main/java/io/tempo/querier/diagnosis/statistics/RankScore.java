@@ -24,15 +24,18 @@ public final class RankScore {
     public static final int MIN_EVENTS = 5;
 
     /**
-     * The correction assumes at least this many tests, which demands a score of 3.5, because
-     * requests are not independent of each other.
+     * The correction for multiple tests assumes at least this many tests, which demands a score of
+     * 3.5, because requests are not independent of each other.
      */
     private static final int MIN_TESTS = 23;
 
     private double excess;
     private double variance;
 
-    /** Adds the current and the baseline values of one stratum, and returns this object. */
+    /**
+     * Adds the current and the baseline values of one group of similar requests, and returns this
+     * object.
+     */
     public RankScore add(double[] current, double[] baseline) {
         double[] a = current.clone();
         double[] b = baseline.clone();
@@ -68,8 +71,8 @@ public final class RankScore {
     }
 
     /**
-     * Adds a stratum whose values are all 0 or 1. Each sample is given by its size and its share of
-     * ones.
+     * Adds a group of similar requests whose values are all 0 or 1. The current and the baseline
+     * values are each given by their number and their share of ones.
      */
     public RankScore addShares(
             double current, double currentShare, double baseline, double baselineShare) {

@@ -6,9 +6,9 @@ import java.util.Arrays;
 
 /**
  * Tests whether durations changed by a factor that their usual spread does not explain. This is a
- * t-test on logarithms, within strata. A small baseline says little about the spread, so its
- * variance is moderated with a wide prior (Smyth, 2004). The most extreme current value is replaced
- * by the second most extreme, so a single outlier is never a change.
+ * t-test on logarithms, within groups of similar requests. A small baseline says little about the
+ * spread, so its variance is moderated with a wide prior (Smyth, 2004). The most extreme current
+ * value is replaced by the second most extreme, so a single outlier is never a change.
  */
 public final class RatioScore {
 
@@ -33,12 +33,15 @@ public final class RatioScore {
     private double squares = PRIOR_VALUES;
     private double freedom = PRIOR_VALUES;
 
-    /** The variance of the sum of the residuals, as a multiple of the variance of one value. */
+    /**
+     * The variance of the sum of the residuals (each current log duration minus its baseline mean),
+     * as a multiple of the variance of one value.
+     */
     private double spread;
 
     /**
-     * Adds the current and the baseline durations of one stratum, in milliseconds. Neither array
-     * may be empty.
+     * Adds the current and the baseline durations of one group of similar requests, in
+     * milliseconds. Neither array may be empty.
      */
     public RatioScore add(double[] current, double[] baseline) {
         double[] logs = Arrays.stream(baseline).map(RatioScore::log).toArray();

@@ -24,7 +24,10 @@ public record BoundarySpan(
         Outcome outcome,
         Verdict.Reach reach,
         int cause) {
-    /** Returns a span of the trace in {@code row} as a possible parent of an orphan. */
+    /**
+     * Describes a span of the trace in {@code row} as a possible parent of a span that is stored in
+     * another block.
+     */
     public static BoundarySpan ofParent(TraceRows traces, int row, SpanRows chunk, int span) {
         return new BoundarySpan(
                 traces.spanType(chunk.type(span)),

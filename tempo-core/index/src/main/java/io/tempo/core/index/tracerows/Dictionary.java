@@ -20,8 +20,9 @@ import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
 
 /**
- * The strings, span types and error types that rows refer to by number. Entries are decoded on
- * demand, since a row group may have 100,000 names of which a query needs only a few. Thread-safe.
+ * The strings, span types and error types that {@link TraceRows} and {@link SpanRows} refer to by
+ * number. Entries are decoded on demand, since a row group may have 100,000 names of which a query
+ * needs only a few. Thread-safe.
  */
 final class Dictionary {
     private static final int SERVICE = 0;
@@ -46,7 +47,7 @@ final class Dictionary {
     private static final List<SpanKind> KINDS = List.of(SpanKind.values());
     private static final List<SpanOutcome> OUTCOMES = List.of(SpanOutcome.values());
 
-    /** Limits the cache of decoded entries: only those with a lower number are cached. */
+    /** Only the first this many strings and span types are cached once they are decoded. */
     private static final int MAX_DECODED = 1 << 13;
 
     /** The approximate heap size of a decoded string or span type. */

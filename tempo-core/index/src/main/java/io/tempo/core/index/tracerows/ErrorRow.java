@@ -8,9 +8,9 @@ import io.tempo.core.model.TraceId;
  *
  * @param startMillis the start of the span in Unix milliseconds; {@code endMillis} is its end
  * @param traits one bit for each {@link io.tempo.core.cause.Verdict.Trait} that the error has
- * @param adjustedCount how many requests the error represents, because of sampling. A trace shows
- *     the error if any of its failed spans was kept, so this is the lowest adjusted count among
- *     those spans
+ * @param adjustedCount how many real requests the stored error stands for, because of sampling. A
+ *     trace shows the error if any of its failed spans was kept, so this is the lowest adjusted
+ *     count among those spans
  */
 public record ErrorRow(
         TraceId trace,
@@ -43,7 +43,7 @@ public record ErrorRow(
 
     /**
      * Returns the Unix second at which the error is counted: the start of its span, or the end if
-     * the span is long.
+     * the span lasts more than a minute.
      */
     public long second() {
         return TraceRows.countedSecond(startMillis / 1000, 1_000_000 * (endMillis - startMillis));

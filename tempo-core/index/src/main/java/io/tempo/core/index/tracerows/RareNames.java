@@ -33,7 +33,10 @@ final class RareNames {
 
     private final List<RouteSeries> all;
 
-    /** For each of {@link #FIELDS}, the rank of each value by its number of requests. */
+    /**
+     * For each of {@link #FIELDS}, such as the route, the rank of each value: 0 for the value with
+     * the most requests.
+     */
     private final List<Map<Object, Integer>> ranks = new ArrayList<>();
 
     private int kept;
@@ -43,8 +46,8 @@ final class RareNames {
     }
 
     /**
-     * Halves the number of names that are kept for each field. Returns false if it cannot be
-     * reduced any further.
+     * Halves the number of routes, dependencies and other names that are kept apart. Returns false
+     * if only one of each is left.
      */
     boolean keepFewer() {
         if (ranks.isEmpty()) {

@@ -12,7 +12,10 @@ import java.util.Set;
  */
 public final class RouteCounter implements RowGroupRows.SpanVisitor {
 
-    /** The pages of span rows that this counter needs. The ids are used only to locate errors. */
+    /**
+     * The groups of span columns that this counter needs: all of them. Span ids are used only to
+     * find the span of an error.
+     */
     public static final Set<SpanRows.Page> PAGES =
             Sets.immutableEnumSet(EnumSet.allOf(SpanRows.Page.class));
 
@@ -21,12 +24,15 @@ public final class RouteCounter implements RowGroupRows.SpanVisitor {
     private final RouteSeries.Builder sums = new RouteSeries.Builder(RouteSeries.STEP_SECONDS);
     private final RouteWalk.Visitor adding = this::add;
 
-    /** Maps the series numbers of {@code walk} to those of {@code sums}. */
+    /** Maps the number that a time series has in {@code walk} to its number in {@code sums}. */
     private int[] numbers = {};
 
     private int numbered;
 
-    /** Creates a counter in which each visited trace represents {@code weight} stored traces. */
+    /**
+     * Creates a counter that counts each visited trace {@code weight} times, to make up for traces
+     * that are not read.
+     */
     public RouteCounter(TraceRows traces, double weight) {
         this.walk = new RouteWalk(traces);
         this.weight = weight;

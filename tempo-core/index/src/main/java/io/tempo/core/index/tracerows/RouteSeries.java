@@ -31,15 +31,18 @@ import java.util.stream.IntStream;
 public final class RouteSeries implements Weighed {
 
     /**
-     * The length of a stored step. Step {@code n} begins at the Unix second {@code n *
-     * STEP_SECONDS}.
+     * The length of a time step in the series that a block stores. Step {@code n} begins at the
+     * Unix second {@code n * STEP_SECONDS}.
      */
     public static final int STEP_SECONDS = 10;
 
     /** The number of duration buckets; see {@link #bucketOf}. */
     public static final int BUCKETS = 48;
 
-    /** Limits the cells of a job's result, so that it fits in one message between components. */
+    /**
+     * The most cells (combinations of series, time step and duration bucket) in a job's result, so
+     * that it fits in one message between components.
+     */
     public static final int MAX_CELLS = 600_000;
 
     /** Durations below this never count as slow, so they all share the first bucket. */
@@ -58,18 +61,23 @@ public final class RouteSeries implements Weighed {
     private final int stepSeconds;
     private final List<SeriesKey> keys;
 
-    /** The cells of all series, sorted by series, step and bucket. */
+    /**
+     * One row for each combination of series, time step and duration bucket that has requests,
+     * sorted in that order.
+     */
     private final PackedColumns cells;
 
-    /** The row of the first cell of each series, followed by the number of cells. */
+    /**
+     * For each series, its first row in {@link #cells}. A last element holds the number of rows.
+     */
     private final int[] firstCells;
 
-    /** Receives the cells of a series. */
+    /** Receives the counts of a time series, once for each time step and duration bucket. */
     @FunctionalInterface
     public interface CellVisitor {
         /**
-         * Receives one cell: its number of stored requests, the calls that they made, and their
-         * total time in microseconds.
+         * Receives the number of stored requests in one time step and duration bucket, the calls
+         * that they made, and their total time in microseconds.
          */
         void visit(long step, int bucket, long requests, long calls, long micros);
     }
@@ -97,8 +105,9 @@ public final class RouteSeries implements Weighed {
     }
 
     /**
-     * Returns the bucket for a duration in microseconds, or for a {@linkplain SeriesKey.Kind#sizeOf
-     * scaled} number of calls. From the second bucket on, the bounds grow by a factor of √2.
+     * Returns the histogram bucket of a duration in microseconds. Bucket 0 ends at 8 ms, and each
+     * further bound is √2 times the one before. A number of calls is first {@linkplain
+     * SeriesKey.Kind#sizeOf converted} to a duration.
      */
     public static int bucketOf(double micros) {
         double ratio = micros / FIRST_BUCKET_MICROS;
@@ -106,9 +115,9 @@ public final class RouteSeries implements Weighed {
     }
 
     /**
-     * Adds up series into steps of {@code stepSeconds}, which must be a multiple of their own
-     * steps. If the sum would exceed {@code maxCells}, the rarest names are merged; see {@code
-     * RareNames}.
+     * Adds up time series into steps of {@code stepSeconds}, which must be a multiple of their own
+     * steps. If the {@link #cellCount} of the sum would exceed {@code maxCells}, the series of the
+     * rarest routes, dependencies and errors are merged.
      */
     public static RouteSeries sum(List<RouteSeries> all, int stepSeconds, int maxCells) {
         RareNames rare = new RareNames(all);
@@ -133,12 +142,12 @@ public final class RouteSeries implements Weighed {
         return keys;
     }
 
-    /** Returns the number of cells in all series. */
+    /** Returns how many combinations of series, time step and duration bucket have requests. */
     public int cellCount() {
         return cells.rows();
     }
 
-    /** Visits the cells of one series, ordered by step and bucket. */
+    /** Visits the counts of one series, ordered by time step and duration bucket. */
     public void forEach(int series, CellVisitor visitor) {
         for (int cell = firstCells[series]; cell < firstCells[series + 1]; cell++) {
             visitor.visit(
@@ -177,25 +186,28 @@ public final class RouteSeries implements Weighed {
         return new RouteSeries(stepSeconds, List.copyOf(keys), PackedColumns.read(in, COLUMNS));
     }
 
-    /** Builds series by adding up cells that arrive in any order. Not thread-safe. */
+    /** Builds time series by adding up counts that arrive in any order. Not thread-safe. */
     static final class Builder {
 
         private static final int BUCKET_BITS = 6;
         private static final int STEP_BITS = 33;
 
         /**
-         * For the limit on cells, each key counts as this many cells, since it takes as much
-         * memory.
+         * When {@link #fits} checks the size, a series key counts as this many cells (the sums of
+         * one step and bucket), since it takes as much memory.
          */
         private static final int CELLS_PER_KEY = 30;
 
         private final int stepSeconds;
         private final Map<SeriesKey, Integer> numbers = new LinkedHashMap<>();
 
-        /** Numbers the cells. A cell's key is its series, step and bucket, packed into 63 bits. */
+        /**
+         * Numbers each combination of series, time step and duration bucket, which is packed into
+         * 63 bits.
+         */
         private final HashIndex positions = new HashIndex(0);
 
-        /** Three sums for each cell: requests, calls and microseconds. */
+        /** Three sums for each number in {@link #positions}: requests, calls and microseconds. */
         private long[] sums = new long[48];
 
         Builder(int stepSeconds) {
@@ -217,7 +229,10 @@ public final class RouteSeries implements Weighed {
             sums[at + 2] = LongMath.saturatedAdd(sums[at + 2], micros);
         }
 
-        /** Adds other series under new keys. Stops and returns false once the sum is too large. */
+        /**
+         * Adds other series under new keys. Stops and returns false once the sum exceeds {@code
+         * maxCells}.
+         */
         private boolean add(RouteSeries other, UnaryOperator<SeriesKey> renaming, int maxCells) {
             for (int series = 0; series < other.keys.size() && fits(maxCells); series++) {
                 int own = numberOf(renaming.apply(other.keys.get(series)));

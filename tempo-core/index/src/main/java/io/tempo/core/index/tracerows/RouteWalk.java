@@ -34,7 +34,7 @@ public final class RouteWalk {
     private static final int NONE = -1;
     private static final int VISITING = -2;
 
-    /** Receives what one request to a route adds to one series. */
+    /** Receives the calls and the time that one request adds to one of the {@link RouteSeries}. */
     @FunctionalInterface
     public interface Visitor {
         /**
@@ -53,14 +53,14 @@ public final class RouteWalk {
     private final Map<String, String> peers = new HashMap<>();
 
     /**
-     * Numbers the combinations of span types seen so far, so that the series of each is looked up
-     * only once.
+     * Numbers each distinct combination of a request's span types, such as a route and a query
+     * below it, so that its {@link SeriesKey} is built only once.
      */
     private final HashIndex combinations = new HashIndex(0);
 
     private int[] seriesOfCombination = new int[16];
 
-    // The sums of the current request, indexed by series.
+    // The calls and the time of the current request, indexed by the number of the time series.
     private long[] calls = new long[16];
     private long[] nanos = new long[16];
     private int[] touched = new int[16];
@@ -74,7 +74,10 @@ public final class RouteWalk {
     private int[] parents = {};
     private long[] totals = {};
 
-    /** For each span, the span through which its request entered the service. */
+    /**
+     * For each span, the span through which its request entered the service, such as the server
+     * span above it.
+     */
     private int[] entries = {};
 
     /**
@@ -88,13 +91,13 @@ public final class RouteWalk {
 
     /**
      * For each span, the next span of the same request. Each of these linked lists begins with the
-     * request's entry span.
+     * span through which the request entered the service.
      */
     private int[] next = {};
 
     /**
-     * For each span, the series that gets its time, or {@code NONE}. {@code callsOf} has the series
-     * that counts the span as a call.
+     * For each span, the number of the time series to which its self time is added, or {@code
+     * NONE}. {@code callsOf} has the series that counts the span as a call.
      */
     private int[] seriesOf = {};
 
@@ -102,7 +105,7 @@ public final class RouteWalk {
     private int[] path = {};
     private int entry;
 
-    /** Creates a walk for traces of the given rows. */
+    /** Creates an instance for the traces that {@code traces} summarizes. */
     public RouteWalk(TraceRows traces) {
         this.traces = traces;
     }
@@ -119,8 +122,9 @@ public final class RouteWalk {
     }
 
     /**
-     * Walks the trace in {@code row}, whose spans are the rows from {@code from} to before {@code
-     * to} in {@code spans}. Background traces are skipped.
+     * Passes to the visitor what the trace in {@code row} adds to each time series. Its spans are
+     * the rows from {@code from} to before {@code to} in {@code spans}. Traces that are no
+     * requests, such as a worker's poll, are skipped.
      */
     public void walk(int row, SpanRows spans, int from, int to, Visitor visitor) {
         if (traces.isBackground(row)) {
@@ -148,9 +152,9 @@ public final class RouteWalk {
     }
 
     /**
-     * Returns the row of the span that best explains the current request's time in a series: the
-     * longest span of the operation that took most of that time. Call it only from the visitor,
-     * while that series is being visited.
+     * Returns the row of the span that best explains the time that the current request added to a
+     * series, such as its time in a database. This is the longest span of the operation that took
+     * most of that time. Call it only from the visitor, while that series is being visited.
      */
     public int slowestSpan(int series) {
         Map<String, Long> byOperation = new HashMap<>();
@@ -217,8 +221,9 @@ public final class RouteWalk {
     }
 
     /**
-     * Assigns a span to its request and its call. Its parent has already been assigned, unless the
-     * parent links form a cycle.
+     * Finds the span through which a span's request entered the service, and the outgoing call that
+     * the span is part of. This has already been done for its parent, unless the parent links form
+     * a cycle.
      */
     private void assign(int span) {
         int parent = parents[span];
@@ -247,9 +252,9 @@ public final class RouteWalk {
     }
 
     /**
-     * Returns whether an entry span names a route. An orphan without a kind may be a server span,
-     * so it does. An orphan that is an internal, client or producer span only lies within some
-     * request.
+     * Returns whether the topmost span of a request in a service names a route. If its parent is
+     * missing, a span without a kind does, since it may be a server span. An internal, client or
+     * producer span without its parent only lies within some request.
      */
     private boolean isRoute(int span) {
         SpanType type = types[span];
@@ -303,7 +308,8 @@ public final class RouteWalk {
     }
 
     /**
-     * Adds calls and time to a series of the current request, and returns the number of the series.
+     * Adds calls and time of the current request to the time series for {@code kind} and {@code
+     * span}, and returns the number of that series.
      *
      * @param other the span at the other end of a call or a queue, or {@code NONE}
      */

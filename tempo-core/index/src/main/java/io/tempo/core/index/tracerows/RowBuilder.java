@@ -41,13 +41,13 @@ import java.util.stream.IntStream;
  * read, only for traces with errors. Not thread-safe.
  *
  * <p>{@link LoggedExceptions} count as errors of the spans that logged them, and get no span rows.
- * If that span is not in the table, the exception gets an error row and an orphan, so that a later
- * join can attach it to the span.
+ * If that span is not in the table, the exception gets an error row and a {@link BoundarySpan}, so
+ * that a query can attach it to the span in another block.
  */
 final class RowBuilder {
     /**
-     * The target size of a chunk of span rows. A chunk ends with the trace in which it reaches this
-     * many spans.
+     * The summaries of spans are stored in chunks of about this many spans. A chunk ends with the
+     * trace in which it reaches this number.
      */
     private static final int CHUNK_SPANS = 4096;
 
@@ -64,15 +64,15 @@ final class RowBuilder {
     private static final int COARSE_OFFSET = ~31;
 
     /**
-     * Limits the logged exceptions of one trace that get rows although their span is missing. The
-     * latest ones are kept.
+     * The most exceptions from logs that are kept for one trace if the spans that logged them are
+     * not in this table. The latest ones are kept.
      */
     private static final int MAX_LOGGED_ORPHANS = 200;
 
     private static final long SECOND = 1_000_000_000;
     private static final long MILLISECOND = 1_000_000;
 
-    /** A placeholder for the top span of a stored trace that has no spans. */
+    /** Stands in for the root span of a stored trace that has no spans. */
     private static final SpanType NO_SPAN =
             new SpanType(
                     "",
@@ -98,8 +98,8 @@ final class RowBuilder {
     private final SpanTypes types;
 
     /**
-     * For each span, the number of earlier spans that get a span row. A last element holds the
-     * total.
+     * For each span, the number of earlier spans in the table, not counting those that only carry
+     * {@link LoggedExceptions}. A last element holds the total.
      */
     private final int[] rowsBefore;
 
@@ -115,8 +115,8 @@ final class RowBuilder {
     private final SpanRows.Builder spans = new SpanRows.Builder();
 
     /**
-     * How many traces of {@link #withErrors} have been classified. {@code batch} classifies the
-     * current batch of them.
+     * For how many traces of {@link #withErrors} the outcome has been found. {@code batch} finds it
+     * for the current batch of them.
      */
     private int judged;
 
@@ -136,7 +136,8 @@ final class RowBuilder {
         for (int span = 0; span < table.spanCount(); span++) {
             rowsBefore[span + 1] = rowsBefore[span] + (isLogged.test(span) ? 0 : 1);
         }
-        // Register all span types first, so that they keep their numbers in the rows.
+        // Register all span types first, so that each has the same number in "traces" as in
+        // "types".
         types.all().forEach(traces::numberOf);
         selfTimes = new SelfTimes(table, types);
         background = new Background(table);
@@ -216,16 +217,16 @@ final class RowBuilder {
     }
 
     /**
-     * Ranks a span as a candidate for the top span, the best first: roots, orphans, other spans,
-     * and logged exceptions.
+     * Ranks a span as a candidate for the top of its trace, the best lowest: roots, spans whose
+     * parent is missing, other spans, and logged exceptions.
      */
     private int rank(int span) {
         return !hasRow(span) ? 3 : parentIds[span] == 0 ? 0 : parents[span] < 0 ? 1 : 2;
     }
 
     /**
-     * Returns the verdicts on a trace's errors, and records its outcome for the other parts of the
-     * index.
+     * Returns the {@link Verdict}s of a trace, which say where its errors began and whether they
+     * failed the request. Also records the trace's outcome in {@link #outcomes}.
      *
      * @param isOneRequest whether a single verdict would apply to the whole trace
      */
@@ -252,8 +253,8 @@ final class RowBuilder {
     }
 
     /**
-     * Returns the verdict that has the given span among its top spans; null if there is no error at
-     * or below these.
+     * Returns the verdict whose {@link Verdict#tops} include the given span; null if there is none,
+     * because no error lies at or below that span.
      */
     private static Verdict verdictOf(int top, List<Verdict> verdicts) {
         for (Verdict verdict : verdicts) {
@@ -304,8 +305,9 @@ final class RowBuilder {
     }
 
     /**
-     * Adds an error row and an orphan for each logged exception whose span is missing. The trace
-     * must be the one that was classified last, and has {@code errors} errors so far.
+     * Adds an error row and a {@link BoundarySpan} for each exception from a log whose span is not
+     * in this table. The trace must be the one last passed to {@link #judge}, and has {@code
+     * errors} errors so far.
      */
     private void addLoggedOrphans(int trace, int errors) {
         int from = firstSpan[trace];
@@ -397,7 +399,10 @@ final class RowBuilder {
         }
     }
 
-    /** Returns the start of a span, clamped to the times that a count table can hold. */
+    /**
+     * Returns the start of a span in Unix nanoseconds, clamped to between 0 and {@link
+     * CountPlan#MAX_SECOND}.
+     */
     private long start(int span) {
         return Math.clamp(starts[span], 0, CountPlan.MAX_SECOND * SECOND);
     }

@@ -8,11 +8,12 @@ import java.util.BitSet;
 import java.util.Set;
 
 /**
- * The rows (per-trace, per-error and per-span summaries) of one row group, or of one piece of the
- * spans in memory. Span rows are divided into chunks, which are read on demand. Thread-safe.
+ * The summaries ("rows") of each trace, error and span in one row group of a block, or in about ten
+ * seconds of the spans in memory. Span rows are divided into chunks, which are read on demand.
+ * Thread-safe.
  */
 public interface RowGroupRows extends Weighed {
-    /** Receives the span rows of one trace. */
+    /** Receives the {@link SpanRows} of one trace. */
     @FunctionalInterface
     interface SpanVisitor {
         /**
@@ -22,7 +23,7 @@ public interface RowGroupRows extends Weighed {
         void visit(int trace, SpanRows chunk, int from, int to);
     }
 
-    /** Receives the requested chunks, in ascending order. */
+    /** Receives the requested chunks of {@link SpanRows}, in ascending order. */
     @FunctionalInterface
     interface ChunkVisitor {
         void visit(int number, SpanRows chunk);
@@ -37,7 +38,8 @@ public interface RowGroupRows extends Weighed {
     int[] chunkStarts();
 
     /**
-     * Reads the given pages of the given chunks, and passes each chunk to the visitor.
+     * Reads the given groups of columns of the given chunks of spans, and passes each chunk to the
+     * visitor.
      *
      * @throws IOException if the index is missing or damaged
      */
@@ -45,8 +47,8 @@ public interface RowGroupRows extends Weighed {
             throws IOException;
 
     /**
-     * Reads the given pages for the wanted traces, and passes each trace's spans to the visitor, in
-     * the order of the rows.
+     * Reads the given groups of span columns for the wanted traces, and passes each trace's spans
+     * to the visitor, in the order of the traces.
      *
      * @throws IOException if the index is missing or damaged
      */

@@ -13,13 +13,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Adds up rows into the precomputed counts of traces, requests, errors and spans that a block's
- * index stores. Each fragment of a split trace is counted separately.
+ * Computes the counts of traces, requests, errors and spans that a block's index stores, from the
+ * block's {@link TableRows}. A trace that is stored in several blocks is counted in each of them.
  */
 public final class RowSums {
     private RowSums() {}
 
-    /** Returns the counts of the given rows, in steps of one second. */
+    /**
+     * Returns the counts of the given traces, and of their errors and spans, in steps of one
+     * second.
+     */
     public static CountTable of(TableRows group) {
         CountTable sums = new CountTable(CountPlan.ofAllTimes());
         add(group, sums);
@@ -27,7 +30,8 @@ public final class RowSums {
     }
 
     /**
-     * Adds the counts of the given rows to a table, limited to the time and the kinds of its plan.
+     * Adds the counts of the given traces, and of their errors and spans, to a table. Only what the
+     * table's {@link CountPlan} asks for is counted.
      */
     static void add(TableRows group, CountTable countTable) {
         CountPlan plan = countTable.plan();

@@ -22,12 +22,12 @@ import java.util.List;
  * or causes change. Methods that read throw {@link IOException} if the index is missing or damaged.
  */
 public final class RowsPart implements IndexPart {
-    /** The section with the trace rows, in one page for each row group. */
+    /** The name of the index section with the {@link TraceRows}, in one page for each row group. */
     static final String ROWS = "rows.1";
 
     /**
-     * The section with only the traces that have errors, in one page for each row group. It speeds
-     * up long time ranges.
+     * The name of the index section that repeats the {@link TraceRows} of the traces with errors,
+     * in one page for each row group. It speeds up long time ranges.
      */
     private static final String ERRORS = "error-rows.1";
 
@@ -37,10 +37,13 @@ public final class RowsPart implements IndexPart {
     /** The section with the {@link RouteSeries}, in one page for the whole block. */
     private static final String ROUTES = "route-series.1";
 
-    /** Creates the part; it has no state. */
+    /** Creates an instance, which has no state. */
     public RowsPart() {}
 
-    /** Returns whether a block's index has the current version of this part. */
+    /**
+     * Returns whether a block's index has the sections that this class writes, in their current
+     * version.
+     */
     public static boolean isIn(IndexFile index) {
         return index.pageCount(SUMS) > 0;
     }
@@ -50,13 +53,16 @@ public final class RowsPart implements IndexPart {
         return index.pageBytes(ROWS, rowGroup);
     }
 
-    /** Reads the trace rows of a row group, and the positions of its span rows. */
+    /**
+     * Reads the {@link TraceRows} of a row group, and where its {@link SpanRows} lie in the index
+     * file.
+     */
     public static StoredRows.Head head(IndexFile index, int rowGroup) throws IOException {
         return index.decode(
                 ROWS, rowGroup, page -> StoredRows.Head.read(new PageInput(page), index.size()));
     }
 
-    /** Reads the rows of only those traces of a row group that have errors. */
+    /** Reads the summaries of only those traces of a row group that have errors. */
     public static TraceRows withErrors(IndexFile index, int rowGroup) throws IOException {
         return index.decode(ERRORS, rowGroup, page -> TraceRows.read(new PageInput(page)));
     }

@@ -88,9 +88,9 @@ final class SelfTimes {
     }
 
     /**
-     * Returns the part of a span's total time in which none of its children runs. Filters and
-     * middleware often have no children, so for a childless span the calls among its later siblings
-     * are subtracted instead.
+     * Returns the part of {@code total}, a span's {@link #totalNanos}, in which none of its
+     * children runs. Filters and middleware often have no children, so for a childless span the
+     * calls among its later siblings are subtracted instead.
      */
     long selfNanos(int span, long total) {
         boolean ofSiblings = firstChild[span - first] == NONE && !types.of(span).isOutgoing();

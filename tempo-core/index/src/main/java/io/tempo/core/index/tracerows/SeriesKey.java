@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Identifies one time series of a route; see {@link RouteSeries}. Fields that its kind does not use
- * are "".
+ * Identifies one time series of a route; see {@link RouteSeries}. Fields that its {@link Kind} does
+ * not use are "".
  *
  * @param service the full name of the service
  * @param route "" for spans whose server span is missing
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * @param otherService the callee, or the producer of a message
  * @param operation the operation of the producer span, or of the span in which an error began
  * @param error the {@linkplain io.tempo.core.cause.ErrorKey#id id} of an error's group
- * @param adjustedCount how many requests each counted request represents, because of sampling
+ * @param adjustedCount how many real requests each counted one stands for, because of sampling
  */
 public record SeriesKey(
         String service,
@@ -47,7 +47,10 @@ public record SeriesKey(
         OWN_CODE,
         /** The time in calls to a database. */
         DATABASE,
-        /** The time in calls that no span answers, other than those to a database. */
+        /**
+         * The time in calls that no span answers, such as those to an external API. Calls to a
+         * database are not included.
+         */
         DEPENDENCY,
         /** The time of calls to another service that lies outside the callee's spans. */
         NETWORK,
@@ -75,7 +78,8 @@ public record SeriesKey(
         }
 
         /**
-         * Returns whether a series of this kind has a histogram. The other kinds use only bucket 0.
+         * Returns whether a series of this kind divides its requests into histogram buckets, as all
+         * do that count neither traffic nor errors. The other kinds use only bucket 0.
          */
         public boolean hasBuckets() {
             return !isTraffic() && !isError();
@@ -99,7 +103,8 @@ public record SeriesKey(
     }
 
     /**
-     * Returns a text that is unique for each {@link #pooled} key, and is the same in every process.
+     * Returns a text that identifies this key apart from its deployment and sampling weight, and is
+     * the same in every process.
      */
     public String text() {
         return Stream.of(service, kind.name(), peer, otherService, operation, error, route)
@@ -108,29 +113,29 @@ public record SeriesKey(
     }
 
     /**
-     * Returns this key without its deployment and sampling weight. The series that differ only in
-     * these share one pooled key.
+     * Returns this key without its environment, version and sampling weight, so that series which
+     * differ only in these can be added up.
      */
     public SeriesKey pooled() {
         return new SeriesKey(
                 service, route, kind, peer, otherService, operation, error, Deployment.UNKNOWN, 1);
     }
 
-    /** Returns the {@link #pooled} key with another kind. */
+    /** Returns this key with another kind, and without its deployment and sampling weight. */
     public SeriesKey as(Kind other) {
         return new SeriesKey(
                 service, route, other, peer, otherService, operation, error, Deployment.UNKNOWN, 1);
     }
 
     /**
-     * Returns the {@link #pooled} key without a route, which the matching series of all routes
-     * share.
+     * Returns this key without its route, deployment and sampling weight. The matching series of
+     * all routes share the result.
      */
     public SeriesKey ofAllRoutes() {
         return in("");
     }
 
-    /** Returns the {@link #pooled} key with another route. */
+    /** Returns this key with another route, and without its deployment and sampling weight. */
     public SeriesKey in(String other) {
         return new SeriesKey(
                 service, other, kind, peer, otherService, operation, error, Deployment.UNKNOWN, 1);

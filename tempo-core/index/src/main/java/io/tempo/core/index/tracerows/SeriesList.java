@@ -18,8 +18,8 @@ public final class SeriesList {
     private long bytes;
 
     /**
-     * Creates an empty list whose sum has steps of {@code stepSeconds} and is limited to {@code
-     * maxCells} cells.
+     * Creates an empty list whose sum has steps of {@code stepSeconds}. Rare series are merged to
+     * keep the sum's {@link RouteSeries#cellCount} within {@code maxCells}.
      */
     public SeriesList(int stepSeconds, int maxCells) {
         this.stepSeconds = stepSeconds;
@@ -41,8 +41,8 @@ public final class SeriesList {
     }
 
     /**
-     * Returns series whose sum equals that of all added series. Their steps may be shorter than
-     * this list's.
+     * Returns the collected series, some of which may already have been added up. Their time steps
+     * may be shorter than this list's.
      */
     public List<RouteSeries> terms() {
         return Collections.unmodifiableList(all);

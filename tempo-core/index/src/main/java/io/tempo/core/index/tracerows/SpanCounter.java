@@ -8,8 +8,8 @@ import io.tempo.core.counts.Tally;
 
 /**
  * Counts the spans of one {@link RowGroupRows} by operation into a {@link CountTable}. Spans are
- * first added up by type and time step in a small hash table, since updating a tally costs several
- * times as much. Call {@link #flush()} at the end. Not thread-safe.
+ * first added up by type and time step in a small hash table, since updating the count table costs
+ * several times as much. Call {@link #flush()} at the end. Not thread-safe.
  */
 public final class SpanCounter {
     private static final int SLOTS = 1 << 14;
@@ -30,7 +30,10 @@ public final class SpanCounter {
     private long lastSecond = -1;
     private long lastStep;
 
-    /** Creates a counter in which each counted span represents {@code weight} stored spans. */
+    /**
+     * Creates a counter that counts each span {@code weight} times, to make up for traces that are
+     * not read.
+     */
     public SpanCounter(CountTable countTable, TraceRows rows, double weight) {
         this.countTable = countTable;
         this.plan = countTable.plan();
@@ -40,8 +43,8 @@ public final class SpanCounter {
     }
 
     /**
-     * Counts one span, given its type number, its start in Unix seconds, and its bucket of {@link
-     * Durations}.
+     * Counts one span, given the number of its {@link SpanType}, its start in Unix seconds, and its
+     * bucket of {@link Durations}.
      */
     public void add(int type, long startSecond, int duration) {
         long second = TraceRows.countedSecond(startSecond, Durations.nanosOf(duration));

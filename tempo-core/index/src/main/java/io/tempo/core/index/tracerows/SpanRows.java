@@ -21,8 +21,8 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
     static final int TYPE = 0;
 
     /**
-     * The column with the seconds from the start of the trace's top span to the span's start; may
-     * be negative.
+     * The column with the seconds from the start of the trace's root (or topmost) span to the
+     * span's start; may be negative.
      */
     static final int SECOND = 1;
 
@@ -35,31 +35,32 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
     static final int ID = 0;
 
     /**
-     * The column with the parent's row minus the span's own row; 0 if the span has no parent in its
-     * fragment.
+     * The column with the parent's row minus the span's own row; 0 if the span has no parent in the
+     * same block.
      */
     static final int PARENT = 0;
 
     /**
-     * The column with the bucket of the span's self time plus one; 0 if the self time equals the
-     * total time.
+     * The column with the {@link Durations} bucket of the span's self time, plus one; 0 if the self
+     * time equals {@link #totalNanos}.
      */
     static final int SELF = 1;
 
     /**
-     * The column with the bucket of the time from the trace's earliest start to the span's start.
+     * The column with the time from the trace's earliest start to the span's start, as a bucket of
+     * {@link Durations}.
      */
     static final int OFFSET = 2;
 
     /**
-     * The column with the bucket of the time until a consumer's work ends; 0 if that equals the
-     * span's duration.
+     * The column with the time from a consumer span's start until its descendants in the same
+     * service end, as a bucket of {@link Durations}; 0 if that equals the span's duration.
      */
     static final int WORK = 3;
 
     /**
-     * The column with the microseconds within the second of the trace's earliest start. It is set
-     * only in the trace's first row.
+     * The column with the fraction of a second, in microseconds, of the trace's earliest start
+     * time. It is set only in the trace's first row.
      */
     static final int MICROS = 4;
 
@@ -67,7 +68,10 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
     public enum Page {
         /** The columns for counting spans: type, second and duration. */
         COUNTS(3),
-        /** The short span ids, by which orphans in other fragments find their parents. */
+        /**
+         * The {@linkplain SpanRows#shortId short span ids}, by which spans in other blocks find
+         * their parents.
+         */
         IDS(1),
         /** The columns for building call trees: parents, self times and start offsets. */
         TREES(5);
@@ -106,7 +110,10 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
         return counts.getInt(TYPE, span);
     }
 
-    /** Returns the seconds from the start of the trace's top span to the start of this span. */
+    /**
+     * Returns the seconds from the start of the trace's root (or topmost) span to the start of this
+     * span.
+     */
     public int second(int span) {
         return counts.getInt(SECOND, span);
     }
@@ -121,18 +128,15 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
         return ids.getInt(ID, span);
     }
 
-    /**
-     * Returns the row of the span's parent; -1 if the parent is not in the same fragment of the
-     * trace.
-     */
+    /** Returns the row of the span's parent; -1 if the span has no parent in the same block. */
     public int parent(int span) {
         int distance = trees.getInt(PARENT, span);
         return distance == 0 ? -1 : span + distance;
     }
 
     /**
-     * Returns the span's duration. A consumer span that ends before its work does is extended to
-     * the end of that work.
+     * Returns the span's duration. A consumer span is extended to the end of its descendants in the
+     * same service.
      */
     public long totalNanos(int span) {
         int work = trees.getInt(WORK, span);
@@ -148,14 +152,17 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
         return self == 0 ? totalNanos(span) : Durations.nanosOf(self - 1);
     }
 
-    /** Returns the time from the earliest start in the span's fragment to the span's own start. */
+    /**
+     * Returns the time from the start of the trace's earliest span in this block to the start of
+     * the given span.
+     */
     public long offsetNanos(int span) {
         return Durations.nanosOf(trees.getInt(OFFSET, span));
     }
 
     /**
-     * Returns the nanoseconds within the second at which a fragment begins, to the microsecond.
-     * {@code firstSpan} is the fragment's first row.
+     * Returns the fraction of a second, in nanoseconds, at which a trace's earliest span in this
+     * block starts. It is accurate to a microsecond. {@code firstSpan} is the trace's first row.
      */
     public long nanosInSecond(int firstSpan) {
         return 1000 * trees.get(MICROS, firstSpan);
@@ -169,7 +176,7 @@ public record SpanRows(PackedColumns counts, PackedColumns ids, PackedColumns tr
                 .sum();
     }
 
-    /** Writes all three pages. */
+    /** Writes all three groups of columns: counts, ids and trees. */
     public void write(PageOutput out) {
         Stream.of(counts, ids, trees).forEach(page -> page.write(out));
     }

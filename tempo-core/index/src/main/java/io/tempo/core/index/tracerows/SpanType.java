@@ -48,7 +48,8 @@ public record SpanType(
     }
 
     /**
-     * Returns whether the spans only carry {@link LoggedExceptions}. Such spans have no span rows.
+     * Returns whether the spans were made only to carry {@link LoggedExceptions}. Such spans are
+     * left out of {@link SpanRows}.
      */
     public boolean isLoggedException() {
         return operation.equals(LoggedExceptions.SPAN_NAME) && reportsSuccess && !hasError();

@@ -21,8 +21,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The rows of one row group, read from a block's index. The trace rows are held in memory, and the
- * span rows are read on demand. Immutable.
+ * The summaries of the traces and spans of one row group, read from a block's index. The {@link
+ * TraceRows} are held in memory, and the {@link SpanRows} are read on demand. Immutable.
  */
 public final class StoredRows implements RowGroupRows {
     /**
@@ -44,8 +44,8 @@ public final class StoredRows implements RowGroupRows {
     private final boolean isRemote;
 
     /**
-     * The content of a row group's main page: its trace rows, and the positions of its chunks of
-     * span rows. Immutable.
+     * The first thing that is read of a row group's summaries: its {@link TraceRows}, and where its
+     * chunks of {@link SpanRows} lie in the index file. Immutable.
      */
     public static final class Head implements Weighed {
         private final TraceRows traces;
@@ -89,8 +89,8 @@ public final class StoredRows implements RowGroupRows {
     }
 
     /**
-     * Creates the rows for a head that was read from {@code index}. {@code isRemote} tells whether
-     * the index is in object storage.
+     * Creates an instance that reads span rows on demand from {@code index}, at the positions that
+     * {@code head} lists. {@code isRemote} tells whether the index is in object storage.
      */
     public StoredRows(Head head, IndexFile index, boolean isRemote) {
         this.head = head;
@@ -99,8 +99,8 @@ public final class StoredRows implements RowGroupRows {
     }
 
     /**
-     * Writes the chunks of span rows, with all pages of one kind next to each other, and returns
-     * the serialized {@link Head}.
+     * Writes the {@link SpanRows} to the index, so that the same columns of all chunks lie next to
+     * each other. Returns the serialized {@link Head}, which lists their positions.
      */
     static byte[] write(TableRows rows, IndexWriter out) throws IOException {
         PageOutput head = new PageOutput();

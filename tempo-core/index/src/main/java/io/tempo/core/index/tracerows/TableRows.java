@@ -20,7 +20,10 @@ import java.util.stream.Stream;
  * name of each span and the outcome of each trace are computed once, when these rows are built.
  */
 public final class TableRows implements RowGroupRows {
-    /** The columns that building the rows reads for all traces. Traces with errors need more. */
+    /**
+     * The columns of a span table that are read to summarize any trace. Traces with errors need
+     * more.
+     */
     public static final List<TableColumn> COLUMNS =
             Stream.<List<? extends TableColumn>>of(
                             List.of(
@@ -50,7 +53,7 @@ public final class TableRows implements RowGroupRows {
     }
 
     /**
-     * Builds the rows of a table, in the order of its traces.
+     * Summarizes each trace, error and span of a table, in the order of its traces.
      *
      * @throws UncheckedIOException if a block cannot be read
      */
@@ -60,8 +63,8 @@ public final class TableRows implements RowGroupRows {
     }
 
     /**
-     * Returns the rows of a piece of the spans in memory. They are built on first use, and then
-     * cached with the piece.
+     * Returns the summaries of a {@link LivePiece}, a batch of spans in memory that no longer
+     * changes. They are built on first use, and then cached with the piece.
      */
     public static TableRows of(LivePiece piece) {
         TableRows rows = keptWith(piece).orElse(null);
@@ -72,7 +75,10 @@ public final class TableRows implements RowGroupRows {
         return rows;
     }
 
-    /** Returns the cached rows of a piece; empty if they have not been built yet. */
+    /**
+     * Returns the summaries that {@link #of(LivePiece)} has cached; empty if they have not been
+     * built yet.
+     */
     public static Optional<TableRows> keptWith(LivePiece piece) {
         return Optional.ofNullable(piece.kept(TableRows.class, TableRows.class));
     }

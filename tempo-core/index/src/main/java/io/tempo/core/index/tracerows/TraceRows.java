@@ -17,25 +17,25 @@ import java.util.stream.IntStream;
 
 /**
  * One summary row for each trace of a table, with the trace's errors and its orphans (spans whose
- * parent is missing). For a split trace, the row describes only the fragment that is in this table.
- * A row's <em>top span</em> is its root, or else its earliest orphan. Times are Unix seconds.
- * Immutable.
+ * parent is missing). If a trace is stored in several blocks, the row describes only the spans in
+ * this table. A row's <em>top span</em> is its root, or else its earliest orphan. Times are Unix
+ * seconds. Immutable.
  */
 public final class TraceRows implements Weighed {
     private static final int HASH = 0;
     private static final int SECOND = 1;
 
     /**
-     * The column with the seconds from the trace's earliest start to the start of its top span.
-     * {@code AFTER} has the seconds from there to the latest end.
+     * The column with the seconds from the trace's earliest start to the start of its root (or
+     * topmost) span. {@code AFTER} has the seconds from there to the latest end.
      */
     private static final int BEFORE = 2;
 
     private static final int AFTER = 3;
 
     /**
-     * The column with the seconds from the start of the top span to the time at which it is
-     * counted.
+     * The column with the seconds from the start of the root (or topmost) span to the time at which
+     * the trace is counted: 0, or the span's duration if that is over a minute.
      */
     private static final int LAG = 4;
 
@@ -51,7 +51,7 @@ public final class TraceRows implements Weighed {
     private static final int HAS_ERRORS = 16;
     private static final int HAS_BOUNDARY_SPANS = 32;
 
-    // The columns of the tables of errors and of boundary spans. Both begin with the row of their
+    // The columns of the tables "errors" and "boundarySpans". Both begin with the row of their
     // trace.
     private static final int TRACE = 0;
     private static final int SPAN_TYPE = 1;
@@ -100,9 +100,9 @@ public final class TraceRows implements Weighed {
     }
 
     /**
-     * Returns the hash of a trace id, by which the fragments of a split trace are matched. The hash
-     * begins with the first bits of the id, which take almost no space in a block that is sorted by
-     * id.
+     * Returns the hash of a trace id, by which the parts of a trace in different blocks are
+     * matched. The hash begins with the first bits of the id, which take almost no space in a block
+     * that is sorted by id.
      */
     public static long hashOf(TraceId id) {
         long leading = id.high() != 0 ? id.high() : id.low();
@@ -110,16 +110,17 @@ public final class TraceRows implements Weighed {
     }
 
     /**
-     * Returns a number from 0 to 1 from those bits of a trace's hash that are random even if trace
-     * ids are not.
+     * Turns a {@linkplain #hashOf trace's hash} into a number from 0 to 1 that is evenly
+     * distributed even if trace ids are not random.
      */
     public static double randomShareOf(long hash) {
         return shareOf(hash << SORTED_BITS);
     }
 
     /**
-     * Returns a trace's hash as a number from 0 to 1. If trace ids are random, this number grows
-     * with the rows of a block.
+     * Turns a {@linkplain #hashOf trace's hash} into a number from 0 to 1 that follows the first
+     * bits of the id. If trace ids are random, it is about the trace's relative position in its
+     * block.
      */
     public static double shareOf(long hash) {
         return 0x1p-53 * (double) (hash >>> 11);
@@ -133,7 +134,7 @@ public final class TraceRows implements Weighed {
         return startSecond + (durationNanos > LONG_NANOS ? durationNanos / SECOND_NANOS : 0);
     }
 
-    /** Returns the number of rows, one for each trace or fragment. */
+    /** Returns the number of rows, one for each trace. */
     public int size() {
         return traces.rows();
     }
@@ -144,16 +145,16 @@ public final class TraceRows implements Weighed {
     }
 
     /**
-     * Returns the Unix second at which the top span started. That is the root, or else the earliest
-     * span whose parent is missing.
+     * Returns the Unix second at which the trace's root started, or else its earliest span whose
+     * parent is missing.
      */
     public long second(int row) {
         return traces.get(SECOND, row);
     }
 
     /**
-     * Returns the Unix second at which the top span {@linkplain #countedSecond(long, long) is
-     * counted}.
+     * Returns the Unix second at which the trace is counted: the start of its root (or topmost)
+     * span, or the end if that span lasts more than a minute.
      */
     public long countedSecond(int row) {
         return second(row) + traces.get(LAG, row);
@@ -168,19 +169,21 @@ public final class TraceRows implements Weighed {
                 && (second >= startSecond || second + traces.get(AFTER, row) >= startSecond);
     }
 
-    /** Returns the duration of the top span, as a {@linkplain CountCells#binOf bin}. */
+    /**
+     * Returns the duration of the root (or topmost) span, as a {@linkplain CountCells#binOf bin}.
+     */
     public int bin(int row) {
         return traces.getInt(BIN, row);
     }
 
-    /** Returns the number of the top span's {@linkplain #spanType type}. */
+    /** Returns the number of the {@linkplain #spanType type} of the root (or topmost) span. */
     public int top(int row) {
         return traces.getInt(TOP, row);
     }
 
     /**
-     * Returns the route or operation that names the request when the top span is named only by an
-     * HTTP method, such as "GET"; otherwise null.
+     * If the root span is named only by an HTTP method, such as "GET", returns the type of the span
+     * below it whose route or operation names the request; otherwise null.
      */
     public SpanType name(int row) {
         int name = traces.getInt(NAME, row);
@@ -188,8 +191,8 @@ public final class TraceRows implements Weighed {
     }
 
     /**
-     * Returns the outcome of the top span and its descendants, assuming that the trace is a request
-     * and not background work.
+     * Returns the outcome of the root (or topmost) span and its descendants, assuming that the
+     * trace is a request and not background work.
      */
     public Outcome outcome(int row) {
         return OUTCOMES.get(traces.getInt(FLAGS, row) & OUTCOME);
@@ -197,7 +200,8 @@ public final class TraceRows implements Weighed {
 
     /**
      * Returns whether the spans of this row are background work ({@link
-     * io.tempo.core.cause.Background}). Other fragments of the trace can change that.
+     * io.tempo.core.cause.Background}). The trace's spans in other blocks may still show that it is
+     * a request.
      */
     public boolean isBackground(int row) {
         return (traces.getInt(FLAGS, row) & BACKGROUND) != 0;
@@ -209,16 +213,16 @@ public final class TraceRows implements Weighed {
     }
 
     /**
-     * Returns whether the trace has {@link #boundarySpans(int) boundary spans}. In rows that were
-     * built from a table, all of these are orphans.
+     * Returns whether the trace has spans that may connect to its spans in other blocks; see {@link
+     * BoundarySpan}. In a block's index, these are only the spans whose parent is missing.
      */
     public boolean hasBoundarySpans(int row) {
         return (traces.getInt(FLAGS, row) & HAS_BOUNDARY_SPANS) != 0;
     }
 
     /**
-     * Returns whether the row has only logged exceptions, whose spans are in another fragment or
-     * were never stored.
+     * Returns whether the row has only exceptions from log records. The spans that logged them are
+     * in another block, or were never stored.
      */
     public boolean isOnlyLogged(int row) {
         return spanCount(row) == 0 && spanType(top(row)).isLoggedException();
@@ -230,14 +234,14 @@ public final class TraceRows implements Weighed {
     }
 
     /**
-     * Returns the errors of a trace. Only an error at or below the top span can be marked as the
-     * cause.
+     * Returns the errors of a trace. Only an error at or below the root (or topmost) span can be
+     * marked as the cause.
      */
     public List<ErrorRow> errors(int row) {
         return hasErrors(row) ? rowsOf(errors, row, this::error) : List.of();
     }
 
-    /** Returns the spans at which this fragment of a trace may connect to other fragments. */
+    /** Returns the spans at which the trace may connect to its spans in other blocks. */
     public List<BoundarySpan> boundarySpans(int row) {
         return hasBoundarySpans(row) ? rowsOf(boundarySpans, row, this::boundarySpan) : List.of();
     }
@@ -306,7 +310,7 @@ public final class TraceRows implements Weighed {
                 + boundarySpans.memoryBytes();
     }
 
-    /** Writes the rows with their dictionary. */
+    /** Writes the rows, with the strings and types that they refer to. */
     public void write(PageOutput out) {
         dictionary.write(out);
         traces.write(out);
@@ -328,7 +332,7 @@ public final class TraceRows implements Weighed {
     }
 
     /**
-     * Builds trace rows. Add each trace first, and then its errors and boundary spans. Not
+     * Builds trace rows. Add each trace first, and then its errors and {@link BoundarySpan}s. Not
      * thread-safe.
      */
     public static final class Builder {
@@ -345,8 +349,9 @@ public final class TraceRows implements Weighed {
         }
 
         /**
-         * Begins the row of a trace. {@code top} and {@code name} are numbers of span types, and
-         * {@code name} may be -1.
+         * Begins the row of a trace. {@code top} is the {@linkplain #numberOf type number} of its
+         * root (or topmost) span, and {@code name} that of the span that {@linkplain TraceRows#name
+         * names the request}, or -1.
          */
         void add(TraceId id, int top, int name, int spans, Outcome outcome, boolean isBackground) {
             flags = outcome.ordinal() | (isBackground ? BACKGROUND : 0);
@@ -359,8 +364,8 @@ public final class TraceRows implements Weighed {
         }
 
         /**
-         * Sets the times of the trace that was added last: the start and duration of its top span,
-         * and the first and last second of all its spans.
+         * Sets the times of the trace that was added last: the start and duration of its root (or
+         * topmost) span, and the first and last second of all its spans.
          */
         void setTimes(long second, long durationNanos, long firstSecond, long lastSecond) {
             traces.set(SECOND, second)
@@ -370,7 +375,7 @@ public final class TraceRows implements Weighed {
                     .set(BIN, CountCells.binOf(durationNanos));
         }
 
-        /** Appends a copy of a trace from other rows, with its errors and boundary spans. */
+        /** Appends a copy of a trace from other rows, with its errors and {@link BoundarySpan}s. */
         public void copy(TraceRows rows, int row) {
             copyWithoutErrors(rows, row);
             for (ErrorRow error : rows.errors(row)) {
@@ -379,7 +384,7 @@ public final class TraceRows implements Weighed {
         }
 
         /**
-         * Appends a copy of a trace from other rows, with its boundary spans but without its
+         * Appends a copy of a trace from other rows, with its {@link BoundarySpan}s but without its
          * errors.
          */
         public void copyWithoutErrors(TraceRows rows, int row) {
@@ -410,7 +415,10 @@ public final class TraceRows implements Weighed {
                     .set(ADJUSTED_COUNT, Double.doubleToLongBits(error.adjustedCount()));
         }
 
-        /** Adds a boundary span to the trace that was added last. */
+        /**
+         * Adds a span at which the trace that was added last may connect to its spans in other
+         * blocks.
+         */
         public void add(BoundarySpan boundarySpan) {
             traces.set(FLAGS, flags |= HAS_BOUNDARY_SPANS);
             boundarySpans
