@@ -208,7 +208,17 @@ public final class Dependencies {
      * one service has many addresses, so errors and changes are grouped by this form of the name.
      */
     public static String atAnyAddress(String name) {
-        return REMOTE_ADDRESS.matcher(name).replaceFirst("<ip>");
+        return mayHaveAddress(name) ? REMOTE_ADDRESS.matcher(name).replaceFirst("<ip>") : name;
+    }
+
+    /** An IP address has two colons, or a dot before a digit. Most names have neither. */
+    private static boolean mayHaveAddress(String name) {
+        for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
+            if (dot + 1 < name.length() && Character.isDigit(name.charAt(dot + 1))) {
+                return true;
+            }
+        }
+        return name.indexOf(':') != name.lastIndexOf(':');
     }
 
     /**

@@ -111,13 +111,14 @@ public record ListMatchingTraces(
                 traces.size() >= SampleCallTrees.LEAST_SORTED_ROWS && source.hasRandomIds();
         int end = open.length();
         BitSet found = new BitSet();
+        BitSet types = test == Test.KEY || test == Test.ERROR ? new BitSet() : passingTypes(traces);
         // Test the rows in growing batches. The first batch often has enough matches, and the spans
         // of later rows are then never read.
         for (int from = 0, to; from < end && found.cardinality() < limit; from = to) {
             to = areRandom ? (int) Math.min(end, 4L * (from + limit)) : end;
             BitSet some = open.get(0, to);
             some.clear(0, from);
-            addPassing(source, traces, some, found);
+            addPassing(source, traces, types, some, found);
         }
         IntToDoubleFunction samplingHashes =
                 row ->
@@ -154,7 +155,8 @@ public record ListMatchingTraces(
                 : traces.spanType(traces.top(row)).adjustedCount();
     }
 
-    private void addPassing(CountedRowGroup source, TraceRows traces, BitSet rows, BitSet found)
+    private void addPassing(
+            CountedRowGroup source, TraceRows traces, BitSet types, BitSet rows, BitSet found)
             throws IOException {
         for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
             boolean isExcluded = excluded.size() > 0 && hasAny(traces.errors(row), excluded);
@@ -164,10 +166,7 @@ public record ListMatchingTraces(
             rows.stream().filter(row -> passes(source, traces, row)).forEach(found::set);
             return;
         }
-        BitSet types = new BitSet();
-        IntStream.range(0, traces.spanTypeCount())
-                .filter(type -> passes(traces.spanType(type)))
-                .forEach(types::set);
+
         if (!types.isEmpty() && !rows.isEmpty()) {
             source.readSpans(
                     rows,
@@ -219,5 +218,13 @@ public record ListMatchingTraces(
                 HashIndex.read(in),
                 HashIndex.read(in),
                 in.readVarint(Integer.MAX_VALUE));
+    }
+
+    private BitSet passingTypes(TraceRows traces) {
+        BitSet types = new BitSet();
+        IntStream.range(0, traces.spanTypeCount())
+                .filter(type -> passes(traces.spanType(type)))
+                .forEach(types::set);
+        return types;
     }
 }
