@@ -226,8 +226,8 @@ public final class Operations {
     }
 
     /**
-     * The id of a span's operation, equal for all spans of one operation. Names are computed only
-     * for the spans that are asked for.
+     * Returns a number for the name of a span's operation, which is equal for equal names. The name
+     * is computed when it is first needed.
      */
     public int idOf(int span) {
         if (kinds[span] != SpanKind.SERVER.code()) {

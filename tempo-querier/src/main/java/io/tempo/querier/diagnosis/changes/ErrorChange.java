@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Turns a change of {@link ErrorShares} into a {@link Difference}, with a text and an importance.
+ * Describes and ranks the finding that an operation fails more or less often than in the baseline.
+ * {@link ErrorShares} has the two error rates.
  */
 final class ErrorChange {
 

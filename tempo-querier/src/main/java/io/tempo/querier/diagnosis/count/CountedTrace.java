@@ -9,8 +9,8 @@ import java.util.List;
 
 /**
  * A trace as the diagnosis counts it. It is either stored in one piece, or was joined from its
- * fragments (its spans in different blocks or segments). Its top span is its root or, if the root
- * is missing, the span that stands in for the root.
+ * fragments (its spans in different blocks, or in blocks and memory). Its top span is its root or,
+ * if the root is missing, the span that stands in for the root.
  */
 public interface CountedTrace {
     /**

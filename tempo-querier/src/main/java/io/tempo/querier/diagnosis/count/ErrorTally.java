@@ -236,8 +236,8 @@ public final class ErrorTally {
     }
 
     /**
-     * Returns how many of the errors are calls without a callee span that ended before the given
-     * Unix second, in traces that otherwise seem complete.
+     * Returns how many of the failed calls ended before the given Unix second and have no span of
+     * their callee, although their traces seem complete.
      */
     public double completeBefore(long second) {
         return complete.entrySet().stream()

@@ -76,8 +76,8 @@ public final class AttributeSampler {
         }
 
         /**
-         * Runs a search on the sampled traces, and returns the matches with their weights. Each
-         * span set has at most {@code spans} spans.
+         * Runs a search on the sampled traces, and returns the matches with their weights. A match
+         * lists at most {@code spans} spans for each group of spans that the TraceQL query returns.
          */
         public List<WeightedTrace> search(Selection search, int spans) throws InterruptedException {
             Map<TraceId, Pick> byId = new HashMap<>();

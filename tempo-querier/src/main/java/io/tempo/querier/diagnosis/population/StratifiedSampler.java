@@ -64,9 +64,9 @@ public final class StratifiedSampler {
     private static final int LEAST_TRACES = 4;
 
     /**
-     * If fewer sampled traces than this are expected for an error or a root operation, it may get
-     * none by chance. Its traces are then weighted by the inverse of the sampling rate, rather than
-     * by the number drawn.
+     * Traces are sampled in groups, by error or root operation. A sampled trace usually stands for
+     * the size of its group divided by the number drawn. If fewer than this many draws are
+     * expected, that number is too random, and the inverse of the sampling rate is used.
      */
     private static final int RELIABLE_TRACES = 8;
 

@@ -228,7 +228,8 @@ final class RowBuilder {
      * Returns the {@link Verdict}s of a trace, which say where its errors began and whether they
      * failed the request. Also records the trace's outcome in {@link #outcomes}.
      *
-     * @param isOneRequest whether a single verdict would apply to the whole trace
+     * @param isOneRequest whether the spans form one tree that is not background work. Otherwise
+     *     each tree has a verdict of its own
      */
     private List<Verdict> judge(int trace, boolean isOneRequest) {
         outcomes[trace] = Outcome.NO_ERRORS;
