@@ -34,30 +34,31 @@ final class CallChange {
      * left out of the correction for multiple tests (Tarone, 1990).
      */
     static boolean varies(CallNode node) {
-        return isComparable(node)
-                && DoubleStream.concat(
-                                        Arrays.stream(node.callsPerParent(CURRENT)),
-                                        Arrays.stream(node.callsPerParent(BASELINE)))
-                                .distinct()
-                                .limit(2)
-                                .count()
-                        > 1;
+        return DoubleStream.concat(
+                                Arrays.stream(node.callsPerParent(CURRENT)),
+                                Arrays.stream(node.callsPerParent(BASELINE)))
+                        .distinct()
+                        .limit(2)
+                        .count()
+                > 1;
     }
 
-    private static boolean isComparable(CallNode node) {
+    /** Returns whether the node's parent is sampled often enough to compare its calls. */
+    static boolean isComparable(CallNode node) {
         // Skip routes below a proxy, and the proxy's calls above them. Their counts only show which
         // routes were requested.
-        boolean isRoute =
-                node.namesRequest() || node.children().stream().anyMatch(CallNode::namesRequest);
-        return !node.isRoot() && !isRoute && node.parent().isOnBothSides(RankScore.MIN_VALUES);
+        return !node.isRoot()
+                && node.parent().isOnBothSides(RankScore.MIN_VALUES)
+                && !node.namesRequest()
+                && node.children().stream().noneMatch(CallNode::namesRequest);
     }
 
     /**
      * Returns the change in the number of calls, if it is significant. The given nodes of the call
-     * tree must share both their operation and their parent's operation.
+     * tree must be {@linkplain #isComparable comparable}, and share both their operation and their
+     * parent's operation.
      */
-    static Optional<Difference> of(OperationNodes operation) {
-        OperationNodes nodes = operation.where(CallChange::isComparable);
+    static Optional<Difference> of(OperationNodes nodes) {
         RankScore test = new RankScore();
         double expectedCalls = 0;
         double calls = 0;

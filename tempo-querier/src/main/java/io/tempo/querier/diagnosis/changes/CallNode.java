@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.changes;
 
+import com.google.common.collect.Iterables;
+
 import io.tempo.querier.diagnosis.Figures;
 import io.tempo.querier.diagnosis.Operation;
 
@@ -82,6 +84,12 @@ final class CallNode {
      */
     boolean namesRequest() {
         return allVisits().allMatch(visit -> visit.calls().getNamesRequest());
+    }
+
+    /** Returns whether an error began in this node in any sampled trace. */
+    boolean hasOrigin() {
+        return Iterables.any(allCurrent, Visit::isOrigin)
+                || Iterables.any(allBaseline, Visit::isOrigin);
     }
 
     CallNode parent() {

@@ -36,6 +36,8 @@ record ComparedSamples(
 
     /** Draws a sample of the current traces and one of the baseline traces. */
     static ComparedSamples of(Population current, Population baseline) throws InterruptedException {
+        current.omitErrorDetails();
+        baseline.omitErrorDetails();
         Set<Long> changed = changedErrors(current, baseline);
         SampledRequests now = SampledRequests.of(current, changed);
         SampledRequests before = SampledRequests.of(baseline, changed).without(now);

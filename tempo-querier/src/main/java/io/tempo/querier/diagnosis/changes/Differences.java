@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
 import com.google.common.collect.HashMultimap;
+import com.google.common.collect.Iterables;
 import com.google.common.collect.SetMultimap;
 
 import io.tempo.querier.diagnosis.Operation;
@@ -37,8 +38,15 @@ final class Differences {
     static List<Difference> in(CallTree tree, ComparedSamples sides) {
         List<Difference> found = new ArrayList<>();
         List<Difference> likely = new ArrayList<>();
+        List<CallNode> all = tree.nodesWithRests();
+        // In a large system most operations are too rare for any test, and are skipped at once.
         for (OperationNodes nodes :
-                grouped(tree, CallNode::operation, node -> node.isOnBothSides(1))) {
+                grouped(
+                        tree,
+                        all,
+                        CallNode::operation,
+                        node -> node.isOnBothSides(1),
+                        Differences::mayHaveChanged)) {
             OperationNodes pooled = nodes.pooled();
             for (TimeChange.Measure measure : TimeChange.Measure.values()) {
                 TimeChange.of(pooled, measure)
@@ -48,7 +56,9 @@ final class Differences {
             TimeChange.likely(pooled).ifPresent(likely::add);
             ErrorChange.of(pooled, sides).ifPresent(found::add);
         }
-        for (OperationNodes nodes : grouped(tree, Differences::withParent, CallChange::varies)) {
+        List<CallNode> called = all.stream().filter(CallChange::isComparable).toList();
+        for (OperationNodes nodes :
+                grouped(tree, called, Differences::withParent, CallChange::varies, _ -> true)) {
             CallChange.of(nodes).ifPresent(found::add);
         }
         SetMultimap<String, String> neighbours = neighbours(tree);
@@ -137,16 +147,46 @@ final class Differences {
                         .anyMatch(node -> errors.nodes().stream().anyMatch(node::isBelow));
     }
 
+    /**
+     * Groups nodes by a key, and returns the groups that are {@code wanted}. Each group with a node
+     * that {@code isTested} counts as one test in the correction for multiple tests.
+     */
     private static List<OperationNodes> grouped(
-            CallTree tree, Function<CallNode, ?> key, Predicate<CallNode> isTested) {
+            CallTree tree,
+            List<CallNode> all,
+            Function<CallNode, ?> key,
+            Predicate<CallNode> isTested,
+            Predicate<List<CallNode>> wanted) {
         Collection<List<CallNode>> groups =
-                tree.nodesWithRests().stream()
-                        .collect(groupingBy(key, LinkedHashMap::new, toList()))
-                        .values();
-        long tests = groups.stream().filter(nodes -> nodes.stream().anyMatch(isTested)).count();
-        return groups.stream()
-                .map(nodes -> new OperationNodes(nodes, tree.currentRequests(), (int) tests))
-                .toList();
+                all.stream().collect(groupingBy(key, LinkedHashMap::new, toList())).values();
+        int tests = 0;
+        for (List<CallNode> nodes : groups) {
+            tests += Iterables.any(nodes, isTested::test) ? 1 : 0;
+        }
+        List<OperationNodes> kept = new ArrayList<>();
+        for (List<CallNode> nodes : groups) {
+            if (wanted.test(nodes)) {
+                kept.add(new OperationNodes(nodes, tree.currentRequests(), tests));
+            }
+        }
+        return kept;
+    }
+
+    /**
+     * Returns whether the samples have what a test of an operation needs: two current calls and one
+     * of the baseline for its duration, or an error that began in it.
+     */
+    private static boolean mayHaveChanged(List<CallNode> nodes) {
+        int current = 0;
+        int baseline = 0;
+        for (CallNode node : nodes) {
+            current += node.requests(CallNode.Side.CURRENT);
+            baseline += node.requests(CallNode.Side.BASELINE);
+            if (node.hasOrigin()) {
+                return true;
+            }
+        }
+        return current >= 2 && baseline >= 1;
     }
 
     /**

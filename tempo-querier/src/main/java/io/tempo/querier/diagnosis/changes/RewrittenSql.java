@@ -11,10 +11,13 @@ import io.tempo.querier.diagnosis.WeightedTrace;
 
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -34,11 +37,21 @@ final class RewrittenSql {
 
     private record Query(String service, String statement) {}
 
+    /** A statement, with the name of the span that runs it and the database that it goes to. */
+    private record Use(Query query, String parent, String peer) {}
+
     private record Place(String service, String parent, String peer, String kind) {}
 
     RewrittenSql(Collection<WeightedTrace> current, Collection<WeightedTrace> baseline) {
+        Map<String, Boolean> areSql = new HashMap<>();
+        Predicate<String> isSql = name -> areSql.computeIfAbsent(name, Statements::isIn);
+        Set<Use> now = usesIn(current, isSql);
+        Set<Use> before = usesIn(baseline, isSql);
         for (Pattern likeness : List.of(VERB, VERB_AND_TABLE)) {
-            pair(queriesOf(current, likeness), queriesOf(baseline, likeness));
+            Map<String, String> kinds = new HashMap<>();
+            UnaryOperator<String> kindOf =
+                    statement -> kinds.computeIfAbsent(statement, _ -> kindOf(statement, likeness));
+            pair(byPlace(now, kindOf), byPlace(before, kindOf));
         }
     }
 
@@ -57,24 +70,38 @@ final class RewrittenSql {
 
     /** Returns a call under the name that its statement has in the current traces. */
     TraceCall asNow(TraceCall call) {
-        String successor = successors.get(new Query(call.getServiceName(), call.getName()));
+        String successor =
+                successors.isEmpty()
+                        ? null
+                        : successors.get(new Query(call.getServiceName(), call.getName()));
         return successor == null ? call : call.toBuilder().setName(successor).build();
     }
 
-    private static SetMultimap<Place, Query> queriesOf(
-            Collection<WeightedTrace> requests, Pattern likeness) {
-        Map<String, String> kinds = new HashMap<>();
-        SetMultimap<Place, Query> queries = HashMultimap.create();
+    private static Set<Use> usesIn(Collection<WeightedTrace> requests, Predicate<String> isSql) {
+        Set<Use> uses = new HashSet<>();
         for (WeightedTrace request : requests) {
             List<TraceCall> calls = request.calls();
             for (TraceCall call : calls) {
-                String kind = kinds.computeIfAbsent(call.getName(), name -> kindOf(name, likeness));
-                if (!kind.isEmpty() && call.getParent() > 0) {
-                    String parent = calls.get(call.getParent() - 1).getName();
-                    queries.put(
-                            new Place(call.getServiceName(), parent, call.getPeer(), kind),
-                            new Query(call.getServiceName(), call.getName()));
+                if (call.getParent() > 0 && isSql.test(call.getName())) {
+                    uses.add(
+                            new Use(
+                                    new Query(call.getServiceName(), call.getName()),
+                                    calls.get(call.getParent() - 1).getName(),
+                                    call.getPeer()));
                 }
+            }
+        }
+        return uses;
+    }
+
+    private static SetMultimap<Place, Query> byPlace(Set<Use> uses, UnaryOperator<String> kindOf) {
+        SetMultimap<Place, Query> queries = HashMultimap.create(uses.size(), 1);
+        for (Use use : uses) {
+            String kind = kindOf.apply(use.query().statement());
+            if (!kind.isEmpty()) {
+                queries.put(
+                        new Place(use.query().service(), use.parent(), use.peer(), kind),
+                        use.query());
             }
         }
         return queries;
@@ -82,7 +109,7 @@ final class RewrittenSql {
 
     private static String kindOf(String name, Pattern likeness) {
         Matcher parts = likeness.matcher(name);
-        return Statements.isIn(name) && parts.lookingAt()
+        return parts.lookingAt()
                 ? (parts.group(1) + " " + parts.group(2)).toUpperCase(Locale.ROOT)
                 : "";
     }

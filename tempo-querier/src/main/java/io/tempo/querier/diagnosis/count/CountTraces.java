@@ -22,9 +22,15 @@ import java.util.List;
  * @param choice the traces to count; its {@link SelectedTraces#selected} is not known yet
  * @param tests TraceQL searches; at most 30
  * @param withIds whether the result list includes the trace ids
+ * @param withErrorDetails whether errors are counted with their messages, roots and examples, which
+ *     takes most of the time if there are many errors
  */
 public record CountTraces(
-        SelectedTraces choice, CountPlan plan, List<String> tests, boolean withIds)
+        SelectedTraces choice,
+        CountPlan plan,
+        List<String> tests,
+        boolean withIds,
+        boolean withErrorDetails)
         implements RowsQuery {
     /**
      * The column of the result list that holds the trace key, a hash of the trace id and tenant.
@@ -49,7 +55,8 @@ public record CountTraces(
     public void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException {
         SelectedTraces.Rows rows = choice.divide(source);
         TraceCounter counter =
-                new TraceCounter(answer.countTable(plan), answer.errors, answer.strata);
+                new TraceCounter(
+                        answer.countTable(plan), answer.errors, answer.strata, withErrorDetails);
         double weight = 1 / extent().share();
         BitSet whole = rows.whole();
         for (int row = whole.nextSetBit(0); row >= 0; row = whole.nextSetBit(row + 1)) {
@@ -93,6 +100,7 @@ public record CountTraces(
         out.writeVarint(tests.size());
         tests.forEach(out::writeText);
         out.writeByte(withIds ? 1 : 0);
+        out.writeByte(withErrorDetails ? 1 : 0);
     }
 
     static CountTraces read(PageInput in) throws IOException {
@@ -102,6 +110,6 @@ public record CountTraces(
         for (int left = in.readCount(); left > 0; left--) {
             tests.add(in.readText());
         }
-        return new CountTraces(choice, plan, tests, in.readByte() == 1);
+        return new CountTraces(choice, plan, tests, in.readByte() == 1, in.readByte() == 1);
     }
 }

@@ -73,8 +73,16 @@ public final class ErrorCounts {
     /**
      * Counts the errors of a trace that lie in the plan's time range. The trace counts once for
      * each distinct error, and stands for {@code stored} stored traces.
+     *
+     * @param withDetails whether to collect the values and examples of each error, and {@link
+     *     #passedOn}
      */
-    void add(CountedTrace trace, List<ErrorRow> errors, double stored, CountPlan plan) {
+    void add(
+            CountedTrace trace,
+            List<ErrorRow> errors,
+            double stored,
+            CountPlan plan,
+            boolean withDetails) {
         Set<ErrorKey> seen = errors.size() == 1 ? null : new HashSet<>();
         ErrorRow first = null;
         boolean allLackCallees = true;
@@ -90,15 +98,18 @@ public final class ErrorCounts {
             boolean lacksCallee = error.has(Verdict.Trait.LACKS_CALLEE);
             allLackCallees &= lacksCallee;
             double weight = stored * error.adjustedCount();
-            tally(new Key(key, lacksCallee), error.type().fields())
-                    .add(
-                            trace,
-                            error,
-                            stored,
-                            weight == 1 && trace.isSure(),
-                            (int) plan.stepOf(error.second()));
-            for (ErrorKey call : error.type().chain()) {
-                addTo(passedOn, call, weight);
+            ErrorTally tally = tally(new Key(key, lacksCallee), error.type().fields());
+            tally.add(
+                    trace,
+                    error,
+                    stored,
+                    weight == 1 && trace.isSure(),
+                    (int) plan.stepOf(error.second()));
+            if (withDetails) {
+                tally.addDetails(trace, error, stored);
+                for (ErrorKey call : error.type().chain()) {
+                    addTo(passedOn, call, weight);
+                }
             }
         }
         if (first != null) {

@@ -107,6 +107,11 @@ public final class ErrorTally {
         traces++;
         firstEndMillis = Math.min(firstEndMillis, error.endMillis());
         lastEndMillis = Math.max(lastEndMillis, error.endMillis());
+    }
+
+    /** Adds the values and the example of an error that {@link #add} has counted. */
+    void addDetails(CountedTrace trace, ErrorRow error, double stored) {
+        double weight = stored * error.adjustedCount();
         SpanType name = trace.name();
         SpanType root = name != null ? name : trace.top();
         TraceCause own = error.type().fields();

@@ -60,13 +60,15 @@ public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIn
         boolean areRandom = traces.size() >= LEAST_SORTED_ROWS && source.hasRandomIds();
         BitSet drawn = new BitSet();
         BitSet whole = rows.whole();
+        double highestRate = rates.highest();
         for (int row = whole.nextSetBit(0); row >= 0; row = whole.nextSetBit(row + 1)) {
             long second = traces.countedSecond(row);
-            if (second >= extent().startSecond()
+            double samplingHash = samplingHashOf(traces.hash(row), areRandom, extent());
+            // The first test spares most traces the decoding of their errors.
+            if (samplingHash < highestRate
+                    && second >= extent().startSecond()
                     && second <= extent().endSecond()
-                    && rates.draws(
-                            new WholeTrace(traces, row),
-                            samplingHashOf(traces.hash(row), areRandom, extent()))) {
+                    && rates.draws(new WholeTrace(traces, row), samplingHash)) {
                 drawn.set(row);
             }
         }

@@ -4,6 +4,7 @@ import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 
 import java.io.IOException;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -40,8 +41,12 @@ public record SamplingRates(Map<Long, Double> byStratum) {
      * must be below the rate for the trace's first error or root operation.
      */
     public boolean draws(CountedTrace trace, double samplingHash) {
-        return samplingHash
-                < byStratum.get(drawnAs(StratumSizes.stratumOf(trace.top(), trace.errors())));
+        return samplingHash < byStratum.get(drawnAs(StratumSizes.stratumOf(trace, trace.errors())));
+    }
+
+    /** Returns the highest rate. A trace whose sampling hash is not below it is never sampled. */
+    double highest() {
+        return Collections.max(byStratum.values());
     }
 
     void write(PageOutput out) {

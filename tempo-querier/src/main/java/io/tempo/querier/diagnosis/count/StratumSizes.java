@@ -25,13 +25,15 @@ public final class StratumSizes {
     private double spans;
 
     /**
-     * Returns the id of the group (stratum) in which a trace is sampled: a hash of its first error,
-     * or else of its root operation.
+     * Returns the id of the group (stratum) in which a trace is sampled: a hash of the first of its
+     * {@code errors}, or else of its root operation.
      */
-    public static long stratumOf(SpanType top, List<ErrorRow> errors) {
-        return errors.isEmpty()
-                ? (long) ListMatchingTraces.hashOf(top.service(), top.operation()) << 1
-                : stratumOf(errors.getFirst().type().key());
+    public static long stratumOf(CountedTrace trace, List<ErrorRow> errors) {
+        if (!errors.isEmpty()) {
+            return stratumOf(errors.getFirst().type().key());
+        }
+        SpanType top = trace.top();
+        return (long) ListMatchingTraces.hashOf(top.service(), top.operation()) << 1;
     }
 
     /**

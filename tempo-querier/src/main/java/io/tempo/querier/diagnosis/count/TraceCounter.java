@@ -26,6 +26,7 @@ public final class TraceCounter {
     private final boolean countsTraces;
     private final boolean countsRequests;
     private final boolean countsErrors;
+    private final boolean withErrorDetails;
 
     // Caches the counters for the most recent sampling weight, since nearly all traces have the
     // same weight.
@@ -37,8 +38,15 @@ public final class TraceCounter {
     /**
      * Creates a counter that adds traces and requests to {@code countTable}, errors to {@code
      * errors}, and the traces of each error or root operation to {@code strata}.
+     *
+     * @param withErrorDetails see {@link CountTraces#withErrorDetails}
      */
-    public TraceCounter(CountTable countTable, ErrorCounts errors, StratumSizes strata) {
+    public TraceCounter(
+            CountTable countTable,
+            ErrorCounts errors,
+            StratumSizes strata,
+            boolean withErrorDetails) {
+        this.withErrorDetails = withErrorDetails;
         this.countTable = countTable;
         this.plan = countTable.plan();
         this.errors = errors;
@@ -64,13 +72,13 @@ public final class TraceCounter {
                                 Stratum.of(Stratum.Kind.TRACE, Outcome.NO_ERRORS, 0, weight));
             }
             traces.add(plan, rows.countedSecond(row), 0, 1);
-            strata.add(StratumSizes.stratumOf(trace.top(), own), weight, trace.spanCount());
+            strata.add(StratumSizes.stratumOf(trace, own), weight, trace.spanCount());
         }
         if (countsRequests && !trace.isBackground() && plan.covers(rows.second(row))) {
             tallyOf(trace, weight).add(plan, rows.second(row), rows.bin(row), 1);
         }
         if (countsErrors && !own.isEmpty()) {
-            errors.add(trace, own, weight, plan);
+            errors.add(trace, own, weight, plan, withErrorDetails);
         }
     }
 

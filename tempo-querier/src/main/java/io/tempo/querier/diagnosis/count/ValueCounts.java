@@ -25,6 +25,13 @@ public final class ValueCounts {
 
     private static final int VALUE_BYTES = 160;
 
+    private static final Comparator<Map.Entry<List<String>, Double>> MOST_FIRST =
+            Map.Entry.<List<String>, Double>comparingByValue()
+                    .reversed()
+                    .thenComparing(
+                            Map.Entry::getKey,
+                            Comparators.lexicographical(Comparator.<String>naturalOrder()));
+
     private final Map<List<String>, Double> counts = new HashMap<>();
     private boolean isComplete = true;
     private long textBytes;
@@ -36,14 +43,20 @@ public final class ValueCounts {
             textBytes += length(value);
         }
         if (counts.size() > 2 * KEPT) {
-            mostFirst().stream().skip(KEPT).map(Map.Entry::getKey).toList().forEach(counts::remove);
-            textBytes = counts.keySet().stream().mapToLong(ValueCounts::length).sum();
+            for (Map.Entry<List<String>, Double> rare : mostFirst().subList(KEPT, counts.size())) {
+                counts.remove(rare.getKey());
+                textBytes -= length(rare.getKey());
+            }
             isComplete = false;
         }
     }
 
     private static long length(List<String> value) {
-        return value.stream().mapToLong(String::length).sum();
+        long length = 0;
+        for (String text : value) {
+            length += text.length();
+        }
+        return length;
     }
 
     void add(ValueCounts other) {
@@ -56,16 +69,10 @@ public final class ValueCounts {
      * value.
      */
     public List<Map.Entry<List<String>, Double>> mostFirst() {
-        return counts.entrySet().stream()
-                .map(entry -> Map.entry(entry.getKey(), entry.getValue()))
-                .sorted(
-                        Map.Entry.<List<String>, Double>comparingByValue()
-                                .reversed()
-                                .thenComparing(
-                                        Map.Entry::getKey,
-                                        Comparators.lexicographical(
-                                                Comparator.<String>naturalOrder())))
-                .toList();
+        List<Map.Entry<List<String>, Double>> sorted = new ArrayList<>(counts.size());
+        counts.forEach((value, requests) -> sorted.add(Map.entry(value, requests)));
+        sorted.sort(MOST_FIRST);
+        return sorted;
     }
 
     /** Returns whether no value was dropped. Otherwise the counts are lower bounds. */

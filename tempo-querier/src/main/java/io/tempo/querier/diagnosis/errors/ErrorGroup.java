@@ -42,6 +42,9 @@ final class ErrorGroup {
     private boolean isShared = true;
     private boolean isUnsure;
 
+    /** Caches {@link #roots}, which a report asks of each of thousands of groups several times. */
+    private List<Map.Entry<Operation, Double>> roots;
+
     /**
      * Creates a group that has one error, {@code member}, with its counts. {@code tally} is never
      * modified.
@@ -80,6 +83,7 @@ final class ErrorGroup {
             isShared = false;
         }
         tally.add(other.tally);
+        roots = null;
         members.addAll(other.members);
         return this;
     }
@@ -121,7 +125,10 @@ final class ErrorGroup {
      * first.
      */
     List<Map.Entry<Operation, Double>> roots() {
-        return mostFrequent(ErrorTally.Field.ROOT, ErrorGroup::operationOf);
+        if (roots == null) {
+            roots = mostFrequent(ErrorTally.Field.ROOT, ErrorGroup::operationOf);
+        }
+        return roots;
     }
 
     private static Operation operationOf(List<String> value) {

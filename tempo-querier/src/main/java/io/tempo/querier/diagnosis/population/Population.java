@@ -56,6 +56,7 @@ public final class Population {
     /** Tells which traces pass the filter; null until the filter has been tested. */
     private SelectedTraces choice;
 
+    private boolean withErrorDetails = true;
     private TraceCounts counts;
     private Population errorsOfAll;
     private CountTable operations;
@@ -150,6 +151,14 @@ public final class Population {
                 : new Population(session, selection.everything(), range, plan, null);
     }
 
+    /**
+     * Makes this population count its errors without their messages, roots and examples, which is
+     * faster. Call it before anything is counted.
+     */
+    public void omitErrorDetails() {
+        withErrorDetails = false;
+    }
+
     /** Returns the session that runs this population's queries. */
     public DiagnosisSession session() {
         return session;
@@ -206,8 +215,8 @@ public final class Population {
                         : null;
         range.ask(
                 filter == null
-                        ? new CountTraces(whole, plan, List.of(), false)
-                        : filter.question(whole, plan),
+                        ? new CountTraces(whole, plan, List.of(), false, withErrorDetails)
+                        : filter.question(whole, plan, withErrorDetails),
                 filter != null,
                 (_, answer) -> {
                     all.countTable.add(answer.countTable());
@@ -226,7 +235,8 @@ public final class Population {
     }
 
     private void addSplit(JoinedSplitTraces joined, TraceCounts all) {
-        TraceCounter counter = new TraceCounter(all.countTable, all.errors, all.strata);
+        TraceCounter counter =
+                new TraceCounter(all.countTable, all.errors, all.strata, withErrorDetails);
         double weight = splitWeight(choice);
         for (int number = 0; number < joined.size() && !plan.kinds().isEmpty(); number++) {
             if (!choice.selects(joined.key(number))) {
@@ -312,6 +322,7 @@ public final class Population {
         if (errorsOfAll == null) {
             errorsOfAll =
                     new Population(session, selection, range.ofErrors(), plan.of(Kind.ERROR), null);
+            errorsOfAll.withErrorDetails = withErrorDetails;
             errorsOfAll.counts().errors.correctBy(counts.errors);
         }
         return errorsOfAll;

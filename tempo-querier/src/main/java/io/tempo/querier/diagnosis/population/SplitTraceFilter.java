@@ -57,8 +57,8 @@ final class SplitTraceFilter {
      * Returns the query that counts the traces which lie wholly in one block, and runs the {@link
      * #tests} on each block's part of the other traces.
      */
-    CountTraces question(SelectedTraces undecided, CountPlan plan) {
-        return new CountTraces(undecided, plan, tests, relatesSpans);
+    CountTraces question(SelectedTraces undecided, CountPlan plan, boolean withErrorDetails) {
+        return new CountTraces(undecided, plan, tests, relatesSpans, withErrorDetails);
     }
 
     /** Records the test results that one job returned for {@link #question}. */

@@ -225,8 +225,7 @@ public final class StratifiedSampler {
                 (stratum, count) -> stored.merge(rates.drawnAs(stratum), count, Double::sum));
         Map<Long, Long> strata =
                 Maps.transformValues(
-                        traces,
-                        one -> rates.drawnAs(StratumSizes.stratumOf(one.top(), one.errors())));
+                        traces, one -> rates.drawnAs(StratumSizes.stratumOf(one, one.errors())));
         Multiset<Long> drawn = HashMultiset.create(strata.values());
         return Maps.transformValues(
                 strata,
