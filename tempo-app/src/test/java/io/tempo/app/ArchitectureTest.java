@@ -137,7 +137,8 @@ class ArchitectureTest {
         mayUse("querier.diagnosis.count", "querier");
         mayUse("querier.job", "querier", "querier.diagnosis.count");
         mayUse("querier.frontend.index", "querier", "querier.job");
-        mayUse("querier.frontend", "querier", "querier.job", "querier.diagnosis.count", "querier.frontend.index");
+        mayUse("querier.frontend.split", "querier", "querier.job", "querier.frontend.index");
+        mayUse("querier.frontend", "querier", "querier.job", "querier.diagnosis.count", "querier.frontend.index", "querier.frontend.split");
         mayUse("querier", "querier", "querier.job", "querier.diagnosis.count");
         mayUse("querier.remote", "querier", "querier", "querier.frontend", "querier.job", "querier.diagnosis.count");
         slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);

@@ -7,6 +7,7 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
+import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;

@@ -16,6 +16,8 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResult;
+import io.tempo.querier.frontend.split.JoinPlanner;
+import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.RowsTask;
@@ -70,7 +72,7 @@ public final class PageQueries {
     /** All sources of the tenants: blocks, spans in memory, and partitions of the span log. */
     public List<SourceFragments> sources() throws InterruptedException {
         if (sources == null) {
-            sources = SplitPlanner.listSources(session, 0);
+            sources = new SessionSplitContext(session).listSources(0);
         }
         return sources;
     }

@@ -7,6 +7,7 @@ import io.tempo.core.memory.QueryMemory;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;

@@ -5,6 +5,7 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.traceql.engine.LiteralSearch;
+import io.tempo.querier.frontend.split.FailingFragments;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;

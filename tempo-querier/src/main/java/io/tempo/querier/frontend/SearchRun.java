@@ -14,6 +14,7 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.querier.frontend.index.BlockSelection;
+import io.tempo.querier.frontend.split.SplitTraces;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
@@ -143,7 +144,9 @@ final class SearchRun {
             return;
         }
         SplitTraces split =
-                new SplitTraces(session, task.since() == 0 ? task : task.among(arrived()));
+                new SplitTraces(
+                        new SessionSplitContext(session),
+                        task.since() == 0 ? task : task.among(arrived()));
         long step = order == TraceOrder.NEWEST ? 1 : Integer.MAX_VALUE;
         do {
             List<PlannedJob> joins = split.findMore(Ints.saturatedCast(step), merger::needs);

@@ -10,6 +10,7 @@ import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.RollupAnswers;
+import io.tempo.querier.frontend.split.SplitTraces;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
@@ -99,7 +100,7 @@ final class SeriesMerger implements Merger {
      */
     private List<PlannedJob> withJoins(List<PlannedJob> scans, Predicate<BlockMeta> answered)
             throws InterruptedException {
-        SplitTraces split = new SplitTraces(session, task);
+        SplitTraces split = new SplitTraces(new SessionSplitContext(session), task);
         split.findAll();
         List<PlannedJob> joins = split.joins();
         session.runInOrder(

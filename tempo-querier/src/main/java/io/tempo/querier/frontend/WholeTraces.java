@@ -11,6 +11,8 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.FragmentSource;
+import io.tempo.querier.frontend.split.ChainLookup;
+import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.Task;
@@ -197,7 +199,7 @@ final class WholeTraces {
         List<SourceFragments> timed =
                 parts.stream().filter(part -> part.source().partitionCount() == 0).toList();
         Stream<SourceFragments> blocks = session.blocks().stream().map(WholeTraces::placeOf);
-        parts.addAll(ChainLookup.follow(session, timed, blocks, searched));
+        parts.addAll(ChainLookup.follow(new SessionSplitContext(session), timed, blocks, searched));
         return parts;
     }
 

@@ -10,8 +10,8 @@
  *       {@code ResultCache}.
  *   <li>Merging results: {@code Merger}, with {@code SearchMerger}, {@code SeriesMerger} and
  *       {@code TagMerger}.
- *   <li>Traces in several sources: {@code SplitTraces}, with {@code SplitPlanner} and
- *       {@code JoinPlanner}; by id, {@code TraceLookup}.
+ *   <li>A trace by its id: {@code TraceLookup}. Traces in several sources are found and joined by
+ *       the package below, {@code split}.
  *   <li>Queries of the diagnosis and the map: {@code PageQueries}.
  * </ul>
  */

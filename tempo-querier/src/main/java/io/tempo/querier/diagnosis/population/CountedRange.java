@@ -16,7 +16,7 @@ import io.tempo.querier.diagnosis.count.OrphanSpans;
 import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.TraceRange;
-import io.tempo.querier.frontend.SharedJoins;
+import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceFragments;
 

@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.split;
 
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
@@ -14,8 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What scans have found out about fragments of split traces; see {@link Answer.Traces#failing}. */
-final class FailingFragments {
+/**
+ * What scans have found out about fragments of split traces; see {@link
+ * io.tempo.querier.job.Answer.Traces#failing}.
+ */
+public final class FailingFragments {
     private final Map<Key, Failing> known = new HashMap<>();
     private int tests;
 
@@ -28,7 +31,8 @@ final class FailingFragments {
         }
     }
 
-    void add(Job scan, List<TraceIds> failing) {
+    /** Records which fragments a scan has found to fail each test. */
+    public void add(Job scan, List<TraceIds> failing) {
         tests = Math.max(tests, failing.size());
         for (int test = 0; test < failing.size(); test++) {
             Failing fragments =
@@ -46,7 +50,7 @@ final class FailingFragments {
      * A job that joins traces, without those of which all fragments fail a test; empty if none is
      * left.
      */
-    Optional<PlannedJob> narrow(PlannedJob join) {
+    public Optional<PlannedJob> narrow(PlannedJob join) {
         List<SourceFragments> shares = ((Scope.Shares) join.job().scope()).shares();
         for (int test = 0; test < tests; test++) {
             shares = passing(shares, test);

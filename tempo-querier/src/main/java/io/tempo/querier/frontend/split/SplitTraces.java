@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.split;
 
 import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
@@ -32,12 +32,12 @@ import java.util.stream.Stream;
  * further jobs join them. They are found newest first, so a search that ends early compares few
  * sources. For the query's thread.
  */
-final class SplitTraces {
+public final class SplitTraces {
 
     /** An id is in the scan of its source and in a job that joins it. */
     private static final long FRAGMENT_BYTES = 2L * TraceId.BYTES;
 
-    private final QuerySession session;
+    private final SplitContext context;
     private final Task.OfTables<?> task;
     private final Deque<PlannedJob> pending;
     private final List<SourceFragments> reachable;
@@ -52,11 +52,11 @@ final class SplitTraces {
 
     private long fragments;
 
-    SplitTraces(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
-
-        this.session = session;
+    /** Plans the jobs that find the split traces of a task, without running them yet. */
+    public SplitTraces(SplitContext context, Task.OfTables<?> task) throws InterruptedException {
+        this.context = context;
         this.task = task;
-        SplitPlanner.Plan plan = SplitPlanner.plan(session, task);
+        SplitPlanner.Plan plan = SplitPlanner.plan(context, task);
         this.reachable = plan.sources();
         this.pending = new ArrayDeque<>(plan.jobs());
         pending.forEach(job -> targetsOf(job).forEach(unknown::add));
@@ -73,16 +73,17 @@ final class SplitTraces {
     }
 
     /** A query whose split traces have more fragments is partial. */
-    static int maxFragments(QuerySession session) {
-        return Ints.saturatedCast(session.maxPlanBytes() / FRAGMENT_BYTES);
+    static int maxFragments(SplitContext context) {
+        return Ints.saturatedCast(context.maxPlanBytes() / FRAGMENT_BYTES);
     }
 
-    boolean isComplete() {
+    /** Returns whether no job that finds split traces is left to run. */
+    public boolean isComplete() {
         return pending.isEmpty();
     }
 
     /** Finds all split traces, for {@link #joins}. */
-    void findAll() throws InterruptedException {
+    public void findAll() throws InterruptedException {
         find(Integer.MAX_VALUE, _ -> true);
     }
 
@@ -91,7 +92,8 @@ final class SplitTraces {
      *
      * @param needed whether traces of a job's time can still change the answer
      */
-    List<PlannedJob> findMore(int count, Predicate<PlannedJob> needed) throws InterruptedException {
+    public List<PlannedJob> findMore(int count, Predicate<PlannedJob> needed)
+            throws InterruptedException {
         return JoinPlanner.plan(task, find(count, needed));
     }
 
@@ -109,7 +111,7 @@ final class SplitTraces {
         }
         Map<Object, SourceFragments> fresh = new LinkedHashMap<>();
         Map<Set<Object>, List<SourceFragments>> atEdges = new LinkedHashMap<>();
-        session.runInOrder(
+        context.runInOrder(
                 jobs,
                 (job, result) -> {
                     List<SourceFragments> sources = sourcesOf(job);
@@ -127,7 +129,7 @@ final class SplitTraces {
                 });
         for (var edge : atEdges.entrySet()) {
             add(
-                    ChainLookup.follow(session, edge.getValue(), reachable.stream(), edge.getKey()),
+                    ChainLookup.follow(context, edge.getValue(), reachable.stream(), edge.getKey()),
                     fresh);
         }
         return fresh.values();
@@ -135,11 +137,11 @@ final class SplitTraces {
 
     private void add(List<SourceFragments> shares, Map<Object, SourceFragments> fresh) {
         long more = shares.stream().mapToLong(share -> share.traces().size()).sum();
-        if (fragments > 0 && more > 0 && fragments + more > maxFragments(session)) {
-            session.lacks(Task.FindSplit.tooMany(maxFragments(session)));
+        if (fragments > 0 && more > 0 && fragments + more > maxFragments(context)) {
+            context.lacks(Task.FindSplit.tooMany(maxFragments(context)));
             return;
         }
-        session.holdPlan(FRAGMENT_BYTES * (fragments + more));
+        context.holdPlan(FRAGMENT_BYTES * (fragments + more));
         for (SourceFragments share : shares) {
             Object key = share.key();
             TraceIds known = tracesOf(key);
@@ -160,26 +162,29 @@ final class SplitTraces {
         return found.containsKey(source) ? found.get(source).traces() : TraceIds.NONE;
     }
 
-    /** The jobs that judge the traces found so far. */
-    List<PlannedJob> joins() {
+    /** Returns the jobs that join and evaluate the split traces found so far. */
+    public List<PlannedJob> joins() {
         return JoinPlanner.plan(task, found.values());
     }
 
-    /** The jobs that judge the fragments in some blocks as if each were a whole trace. */
-    List<PlannedJob> fragmentsIn(Predicate<BlockMeta> blocks) {
+    /** Returns the jobs that evaluate each fragment in some blocks as if it were a whole trace. */
+    public List<PlannedJob> fragmentsIn(Predicate<BlockMeta> blocks) {
         return found.values().stream()
                 .filter(share -> share.source().block().filter(blocks).isPresent())
                 .flatMap(share -> JoinPlanner.plan(task, List.of(share)).stream())
                 .toList();
     }
 
-    /** Whether the split traces of a scan's sources are known. */
-    boolean areKnown(PlannedJob scan) {
+    /** Returns whether the split traces of a scan's sources have all been found. */
+    public boolean areKnown(PlannedJob scan) {
         return keysOf(scan).noneMatch(unknown::contains);
     }
 
-    /** A scan without the split traces; blocks that have some get a job each. */
-    Stream<PlannedJob> without(PlannedJob scan) {
+    /**
+     * Returns a scan that leaves out the split traces. If one of its blocks has any, each block
+     * gets a job of its own.
+     */
+    public Stream<PlannedJob> without(PlannedJob scan) {
         List<TraceIds> split = keysOf(scan).filter(found::containsKey).map(this::tracesOf).toList();
         if (scan.job().scope() instanceof Scope.Places && !split.isEmpty()) {
             return scan.byBlock().stream().flatMap(this::without);

@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.split;
 
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.FragmentSource;
@@ -16,18 +16,18 @@ import java.util.stream.Stream;
 /**
  * Follows {@link TraceChains} from the known fragments of a query's traces into further sources.
  */
-final class ChainLookup {
+public final class ChainLookup {
 
     private ChainLookup() {}
 
     /**
-     * The further fragments, by source.
+     * Returns the further fragments, by source.
      *
      * @param fragments those whose neighbours may not all have been searched
      * @param searched the {@linkplain SourceFragments#key keys} of the sources that were
      */
-    static List<SourceFragments> follow(
-            QuerySession session,
+    public static List<SourceFragments> follow(
+            SplitContext context,
             List<SourceFragments> fragments,
             Stream<SourceFragments> sources,
             Set<Object> searched)
@@ -48,7 +48,7 @@ final class ChainLookup {
                 List<SourceFragments> asked = List.of(source.with(lookups.get(source)));
                 jobs.add(JoinPlanner.jobOn(Task.FindSplit.PARTS, asked, source.times()));
             }
-            session.runInOrder(
+            context.runInOrder(
                     jobs,
                     (job, result) -> {
                         SourceFragments asked =

@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.split;
 
 import com.google.common.math.LongMath;
 
@@ -6,8 +6,6 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
-import io.tempo.core.model.TenantId;
-import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.FragmentSource;
@@ -44,7 +42,7 @@ final class SplitPlanner {
     /** Asking the index of a source costs about this fraction (1/n) of comparing its ids. */
     private static final int INDEX_ADVANTAGE = 32;
 
-    private final QuerySession session;
+    private final SplitContext context;
     private final Task.OfTables<?> task;
     private final List<SourceFragments> fragmentSources = new ArrayList<>();
     private final List<PlannedJob> jobs = new ArrayList<>();
@@ -52,55 +50,20 @@ final class SplitPlanner {
     /** False for stretched blocks whose index shows that their spans are at other times. */
     private Predicate<BlockMeta> hasTracesNearWindow = _ -> true;
 
-    private SplitPlanner(QuerySession session, Task.OfTables<?> task) {
-        this.session = session;
+    private SplitPlanner(SplitContext context, Task.OfTables<?> task) {
+        this.context = context;
         this.task = task;
     }
 
     /** The jobs, newest first, and all sources that their traces can reach. */
     record Plan(List<PlannedJob> jobs, List<SourceFragments> sources) {}
 
-    static Plan plan(QuerySession session, Task.OfTables<?> task) throws InterruptedException {
-        SplitPlanner planner = new SplitPlanner(session, task);
-        planner.fragmentSources.addAll(listSources(session, 2));
+    static Plan plan(SplitContext context, Task.OfTables<?> task) throws InterruptedException {
+        SplitPlanner planner = new SplitPlanner(context, task);
+        planner.fragmentSources.addAll(context.listSources(2));
         planner.addJobs(planner.targets(), PERIODS);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
         return new Plan(planner.jobs, planner.fragmentSources);
-    }
-
-    /**
-     * All sources of a query's tenants.
-     *
-     * @param leastSources with fewer, live-stores are not asked for their times, and are left out
-     */
-    static List<SourceFragments> listSources(QuerySession session, int leastSources)
-            throws InterruptedException {
-        List<SourceFragments> fragmentSources = new ArrayList<>();
-        Task.ListRecent times = new Task.ListRecent(false);
-        List<PlannedJob> questions = new ArrayList<>();
-        for (Sources sources : session.sources()) {
-            TenantId tenant = sources.tenant();
-            sources.blocks()
-                    .forEach(block -> fragmentSources.add(SourceFragments.of(tenant, block)));
-            sources.recent().forEach(part -> fragmentSources.add(SourceFragments.of(tenant, part)));
-            sources.partitions().forEach(some -> questions.add(PlannedJob.of(some, tenant, times)));
-        }
-        if (fragmentSources.size() + questions.size() >= leastSources) {
-            session.runInOrder(
-                    questions,
-                    (asked, result) ->
-                            times.answerOf(result)
-                                    .times()
-                                    .map(
-                                            known ->
-                                                    new SourceFragments(
-                                                            asked.job().tenant(),
-                                                            asked.job().scope(),
-                                                            known,
-                                                            TraceIds.NONE))
-                                    .ifPresent(fragmentSources::add));
-        }
-        return fragmentSources;
     }
 
     /** The smallest set of targets. Also drops the sources that are too far away to matter. */
@@ -115,7 +78,7 @@ final class SplitPlanner {
                             .toList();
             long from = Math.max(0, task.startNanos() - FragmentSource.REACH.toNanos());
             long to = LongMath.saturatedAdd(task.endNanos(), FragmentSource.REACH.toNanos());
-            hasTracesNearWindow = session.selector().mayOverlap(stretched, from, to);
+            hasTracesNearWindow = context.selector().mayOverlap(stretched, from, to);
         }
         Predicate<SourceFragments> isInTime =
                 source -> source.times().min() <= end && source.times().max() >= task.startNanos();
@@ -134,7 +97,7 @@ final class SplitPlanner {
         List<BlockMeta> blocks =
                 fragmentSources.stream().flatMap(source -> source.stored().stream()).toList();
         for (Condition condition : conditions()) {
-            Predicate<BlockMeta> passes = session.selector().mayMeet(blocks, condition);
+            Predicate<BlockMeta> passes = context.selector().mayMeet(blocks, condition);
             List<SourceFragments> left =
                     where(source -> source.stored().map(passes::test).orElse(true));
             targets = left.size() < targets.size() ? left : targets;
@@ -236,7 +199,7 @@ final class SplitPlanner {
         if (compared.size() > 1) {
             jobs.add(
                     JoinPlanner.jobOn(
-                            new Task.FindSplit(targets.size(), SplitTraces.maxFragments(session)),
+                            new Task.FindSplit(targets.size(), SplitTraces.maxFragments(context)),
                             List.copyOf(compared.values()),
                             times));
         }

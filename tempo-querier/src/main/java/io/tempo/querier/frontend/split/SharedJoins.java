@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.split;
 
 import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
@@ -31,7 +31,8 @@ public final class SharedJoins {
         T join() throws InterruptedException;
     }
 
-    SharedJoins(MemoryPool pool) {
+    /** Creates an empty cache, which takes its memory from the pool. */
+    public SharedJoins(MemoryPool pool) {
         joins =
                 Caffeine.newBuilder()
                         .maximumWeight(0)

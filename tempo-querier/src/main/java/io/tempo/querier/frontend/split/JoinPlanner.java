@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.frontend.split;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
@@ -27,9 +27,12 @@ import java.util.TreeMap;
  * FragmentSource#REACH} go to different jobs, whichever way they were found, so that a trace ranks
  * the same on every page of a search.
  */
-final class JoinPlanner {
-    /** Few enough that the split traces of some minutes keep several processors busy. */
-    static final int TRACES_PER_JOB = 2_048;
+public final class JoinPlanner {
+    /**
+     * The usual limit on the traces of one job. It is low enough that the split traces of some
+     * minutes keep several processors busy.
+     */
+    public static final int TRACES_PER_JOB = 2_048;
 
     /**
      * Each job costs requests to all its sources, so many small blocks are divided by time first.
@@ -64,8 +67,11 @@ final class JoinPlanner {
                 shares.stream().filter(one -> !one.traces().isEmpty()).sorted(order).toList();
     }
 
-    /** The jobs for the traces of some shares, of which each source has one; newest first. */
-    static List<PlannedJob> plan(Task.OfTables<?> task, Collection<SourceFragments> shares) {
+    /**
+     * Plans the jobs that join split traces, newest first. {@code shares} lists the traces to read
+     * from each source, and names no source twice.
+     */
+    public static List<PlannedJob> plan(Task.OfTables<?> task, Collection<SourceFragments> shares) {
         return plan(task, shares, TRACES_PER_JOB);
     }
 
@@ -73,7 +79,7 @@ final class JoinPlanner {
      * Plans the jobs that join the split traces of some sources, newest first, with at most {@code
      * tracesPerJob} traces in a job.
      */
-    static List<PlannedJob> plan(
+    public static List<PlannedJob> plan(
             Task.OfTables<?> task, Collection<SourceFragments> shares, int tracesPerJob) {
         JoinPlanner planner = new JoinPlanner(task, shares, tracesPerJob);
         TraceIds all = TraceIds.union(shares.stream().map(SourceFragments::traces).toList());
@@ -140,9 +146,10 @@ final class JoinPlanner {
     }
 
     /**
-     * A job on some sources, whose traces start within some times, or have a clock that is ahead.
+     * Returns one job on some sources, whose traces start within {@code times}. The job's time ends
+     * later if a block has a trace from a clock that is ahead.
      */
-    static PlannedJob jobOn(Task<?> task, List<SourceFragments> shares, Bounds times) {
+    public static PlannedJob jobOn(Task<?> task, List<SourceFragments> shares, Bounds times) {
         long end =
                 shares.stream()
                         .flatMap(share -> share.source().block().stream())

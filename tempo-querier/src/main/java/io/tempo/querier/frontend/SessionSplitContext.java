@@ -1,0 +1,74 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.querier.frontend.index.BlockSelector;
+import io.tempo.querier.frontend.split.SplitContext;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SourceFragments;
+import io.tempo.querier.job.Task;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/** Gives the classes that find split traces the sources, jobs and memory of a query's session. */
+record SessionSplitContext(QuerySession session) implements SplitContext {
+
+    @Override
+    public List<SourceFragments> listSources(int leastSources) throws InterruptedException {
+        List<SourceFragments> fragmentSources = new ArrayList<>();
+        Task.ListRecent times = new Task.ListRecent(false);
+        List<PlannedJob> questions = new ArrayList<>();
+        for (Sources sources : session.sources()) {
+            TenantId tenant = sources.tenant();
+            sources.blocks()
+                    .forEach(block -> fragmentSources.add(SourceFragments.of(tenant, block)));
+            sources.recent().forEach(part -> fragmentSources.add(SourceFragments.of(tenant, part)));
+            sources.partitions().forEach(some -> questions.add(PlannedJob.of(some, tenant, times)));
+        }
+        if (fragmentSources.size() + questions.size() >= leastSources) {
+            session.runInOrder(
+                    questions,
+                    (asked, result) ->
+                            times.answerOf(result)
+                                    .times()
+                                    .map(
+                                            known ->
+                                                    new SourceFragments(
+                                                            asked.job().tenant(),
+                                                            asked.job().scope(),
+                                                            known,
+                                                            TraceIds.NONE))
+                                    .ifPresent(fragmentSources::add));
+        }
+        return fragmentSources;
+    }
+
+    @Override
+    public BlockSelector selector() {
+        return session.selector();
+    }
+
+    @Override
+    public void runInOrder(List<PlannedJob> jobs, BiConsumer<PlannedJob, JobResult> results)
+            throws InterruptedException {
+        session.runInOrder(jobs, results::accept);
+    }
+
+    @Override
+    public long maxPlanBytes() {
+        return session.maxPlanBytes();
+    }
+
+    @Override
+    public void holdPlan(long bytes) {
+        session.holdPlan(bytes);
+    }
+
+    @Override
+    public void lacks(String what) {
+        session.lacks(what);
+    }
+}
