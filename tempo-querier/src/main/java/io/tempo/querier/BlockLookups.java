@@ -7,7 +7,7 @@ import io.tempo.core.memory.Purpose;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.querier.job.TracePlace;
+import io.tempo.querier.job.TraceLocation;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +34,7 @@ record BlockLookups(BlockStore store) {
      * @param sources in the order of the blocks
      * @param unknown blocks that could not be asked
      */
-    record Found(List<TracePlace> sources, List<BlockMeta> unknown) {
+    record Found(List<TraceLocation> sources, List<BlockMeta> unknown) {
 
         boolean mayHaveAny(BlockMeta block) {
             return unknown.contains(block)
@@ -51,7 +51,7 @@ record BlockLookups(BlockStore store) {
         for (List<TraceId> some : Lists.partition(ids.stream().sorted().toList(), idsPerProbe)) {
             blocks.forEach(block -> probes.add(new Probe(block, some)));
         }
-        Set<TracePlace> found = ConcurrentHashMap.newKeySet();
+        Set<TraceLocation> found = ConcurrentHashMap.newKeySet();
         Set<UUID> failed = ConcurrentHashMap.newKeySet();
         try {
             int reads = Math.min(PARALLEL_READS, probes.size());
@@ -78,17 +78,17 @@ record BlockLookups(BlockStore store) {
                 blocks.stream()
                         .map(BlockMeta::blockId)
                         .filter(block -> !failed.contains(block))
-                        .flatMap(block -> ids.stream().map(id -> new TracePlace(id, block)))
+                        .flatMap(block -> ids.stream().map(id -> new TraceLocation(id, block)))
                         .filter(found::contains)
                         .toList(),
                 blocks.stream().filter(block -> failed.contains(block.blockId())).toList());
     }
 
-    private boolean ask(Probe probe, Set<TracePlace> found) {
+    private boolean ask(Probe probe, Set<TraceLocation> found) {
         try {
             for (TraceId id : probe.ids) {
                 if (store.mayContain(probe.block, id) && store.open(probe.block).contains(id)) {
-                    found.add(new TracePlace(id, probe.block.blockId()));
+                    found.add(new TraceLocation(id, probe.block.blockId()));
                 }
             }
             return true;

@@ -43,7 +43,7 @@ final class FragmentTests {
      * as for all.
      */
     static List<Pipeline> pipelinesOf(Task.OfTables<?> task) {
-        return task.partFilters().stream()
+        return task.fragmentFilters().stream()
                 .filter(filter -> !MatchingTraces.of(filter).readsAllAttributes())
                 .limit(MAX_FILTERS)
                 .toList();

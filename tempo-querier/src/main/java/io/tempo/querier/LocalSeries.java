@@ -27,7 +27,7 @@ import java.util.function.Function;
  */
 final class LocalSeries {
 
-    private static final int POOL_PART = 32;
+    private static final int POOL_DIVISOR = 32;
     private static final int ENTRY_BYTES = 500;
 
     /** Nothing tells this cache of deleted blocks. Their results are never asked for again. */
@@ -47,7 +47,7 @@ final class LocalSeries {
                         .executor(Runnable::run)
                         .build();
         pool.addCache(
-                pool.capacity() / POOL_PART,
+                pool.capacity() / POOL_DIVISOR,
                 results.policy().eviction().orElseThrow()::setMaximum,
                 () -> results.estimatedSize() > 0);
     }

@@ -39,7 +39,7 @@ record RemoteFragmentSource(
     public TraceIds ids(int run) {
         return TraceIds.union(
                 ask(new Task.ListRecent(true)).stream()
-                        .flatMap(ids -> ids.byPlace().stream())
+                        .flatMap(ids -> ids.bySource().stream())
                         .toList());
     }
 

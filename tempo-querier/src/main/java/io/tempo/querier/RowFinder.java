@@ -105,7 +105,8 @@ final class RowFinder {
             case ScanPlanner.Few few -> Optional.of(few.traces());
             case ScanPlanner.Copied some -> Optional.of(some.traces());
             case ScanPlanner.Flat _, ScanPlanner.Scan _ ->
-                    LiteralSearch.of(search.partFilters()).flatMap(text -> text.candidates(table));
+                    LiteralSearch.of(search.fragmentFilters())
+                            .flatMap(text -> text.candidates(table));
         };
     }
 

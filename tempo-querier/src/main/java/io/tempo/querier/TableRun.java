@@ -75,7 +75,7 @@ final class TableRun {
         this.task = task;
         this.subset = subset;
         this.partTests = new FragmentTests(task, subset);
-        this.literal = LiteralSearch.of(task.partFilters());
+        this.literal = LiteralSearch.of(task.fragmentFilters());
         this.planner = new ScanPlanner(task, job, partTests, stats);
         this.skipped = subset.without();
         this.visitor = task.begin(job, () -> skipped);

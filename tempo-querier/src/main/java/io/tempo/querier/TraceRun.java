@@ -19,7 +19,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceOutline;
-import io.tempo.querier.job.TracePlace;
+import io.tempo.querier.job.TraceLocation;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,7 +40,7 @@ final class TraceRun {
     private final Task.OfTraces<?> task;
     private final JobResources job;
     private final DecodedTraces decoded;
-    private final List<TracePlace> places = new ArrayList<>();
+    private final List<TraceLocation> places = new ArrayList<>();
     private final TraceCombiner spans;
     private final TraceOutline outline = new TraceOutline();
     private final ReadErrors unreadable = new ReadErrors();
@@ -179,7 +179,7 @@ final class TraceRun {
                 case Task.FindTraces find -> {
                     for (TraceId id : find.ids()) {
                         if (contains.at(id)) {
-                            places.add(new TracePlace(id, block));
+                            places.add(new TraceLocation(id, block));
                         }
                     }
                 }

@@ -14,7 +14,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.job.TracePlace;
+import io.tempo.querier.job.TraceLocation;
 
 import org.junit.jupiter.api.Test;
 
@@ -72,7 +72,7 @@ final class BlockLookupsTest {
         JobResult result = find(true);
         assertThat(result.work().unreadable()).singleElement().asString().contains("reset");
         assertThat(task.answerOf(result).places())
-                .extracting(TracePlace::block)
+                .extracting(TraceLocation::block)
                 .contains(FrontendKit.id(0), FrontendKit.id(4))
                 .doesNotContain(FrontendKit.id(2));
     }

@@ -199,21 +199,22 @@ final class DiagnosisApi {
 
     /** Makes an answer from some traces. */
     @FunctionalInterface
-    private interface Page<T> {
+    private interface Answering<T> {
         T answer(DiagnosisSession session) throws InterruptedException;
     }
 
     /** Makes an answer within the time limit of a search. */
-    private <T> T answer(Parameters parameters, Caller caller, Selection selection, Page<T> page)
+    private <T> T answer(
+            Parameters parameters, Caller caller, Selection selection, Answering<T> answering)
             throws ApiException, InterruptedException {
         boolean shared = parameters.bool("shared", false);
         QueryContext context = api.query(caller, Operation.SEARCH, selection.query());
         Instant now = api.clock().instant();
         return api.frontend()
-                .page(
+                .diagnose(
                         context,
                         queries ->
-                                page.answer(
+                                answering.answer(
                                         new DiagnosisSession(
                                                 queries,
                                                 now,

@@ -27,20 +27,20 @@ import java.util.stream.Stream;
 
 /**
  * What was looked at for one query, what was left out, and why. Its size is bounded: jobs are
- * summed up by the source that they look at, and sources beyond {@link #MAX_PLACES} are summed up
+ * summed up by the source that they look at, and sources beyond {@link #MAX_SOURCES} are summed up
  * together. In its JSON, times are in RFC 3339 and durations in milliseconds. Thread-safe.
  */
 final class QueryReport implements Explanation {
 
     /** Sources that are reported one by one, of those looked at and of those left out. */
-    static final int MAX_PLACES = 200;
+    static final int MAX_SOURCES = 200;
 
     private static final double NANOS_PER_MILLI = 1e6;
 
     private final long startNanos;
     private final long endNanos;
-    private final Map<String, Place> places = new LinkedHashMap<>();
-    private Place others = new Place("all others", "");
+    private final Map<String, SourceJobs> bySource = new LinkedHashMap<>();
+    private SourceJobs others = new SourceJobs("all others", "");
     private ObjectNode sources;
     private Optional<IndexUse> indexUse = Optional.empty();
     private QueryWork work;
@@ -65,7 +65,7 @@ final class QueryReport implements Explanation {
     private record LeftOut(String place, String kind, String reason) {}
 
     /** What the jobs on one source came to. */
-    private static final class Place {
+    private static final class SourceJobs {
         /** The block, or the block that live data is going to be. */
         private final String name;
 
@@ -77,7 +77,7 @@ final class QueryReport implements Explanation {
         private JobWork work = JobWork.NONE;
         private List<String> unreadable = List.of();
 
-        Place(String name, String kind) {
+        SourceJobs(String name, String kind) {
             this.name = name;
             this.kind = kind;
         }
@@ -117,8 +117,8 @@ final class QueryReport implements Explanation {
     @Override
     public synchronized void opened(List<Sources> opened) {
         sources = describe(opened);
-        places.clear();
-        others = new Place(others.name, others.kind);
+        bySource.clear();
+        others = new SourceJobs(others.name, others.kind);
     }
 
     private ObjectNode describe(List<Sources> all) {
@@ -132,7 +132,7 @@ final class QueryReport implements Explanation {
                         .flatMap(QueryReport::extents)
                         .filter(data -> data.start > endNanos || data.end < startNanos)
                         .toList();
-        List<LeftOut> leftOut = outside.stream().limit(MAX_PLACES).map(this::leftOut).toList();
+        List<LeftOut> leftOut = outside.stream().limit(MAX_SOURCES).map(this::leftOut).toList();
 
         ObjectNode node = Json.MAPPER.createObjectNode();
         node.put("liveParts", liveParts);
@@ -152,7 +152,7 @@ final class QueryReport implements Explanation {
                 .flatMap(s -> s.missing().stream())
                 .distinct()
                 .sorted()
-                .limit(MAX_PLACES)
+                .limit(MAX_SOURCES)
                 .forEach(message -> node.withArrayProperty("damaged").add(message));
         return node;
     }
@@ -179,28 +179,28 @@ final class QueryReport implements Explanation {
 
     @Override
     public synchronized void skipped(PlannedJob job, String reason) {
-        Place place = place(job);
-        place.jobs++;
-        place.skipped++;
-        place.reason = reason;
+        SourceJobs source = jobsOf(job);
+        source.jobs++;
+        source.skipped++;
+        source.reason = reason;
     }
 
     @Override
     public synchronized void cached(PlannedJob job) {
-        place(job).cached++;
+        jobsOf(job).cached++;
     }
 
     @Override
     public synchronized void done(PlannedJob job, JobWork jobWork) {
-        Place place = place(job);
-        place.jobs++;
-        place.work = place.work.plus(jobWork);
+        SourceJobs source = jobsOf(job);
+        source.jobs++;
+        source.work = source.work.plus(jobWork);
         if (!jobWork.unreadable().isEmpty()) {
-            place.unreadable = jobWork.unreadable();
+            source.unreadable = jobWork.unreadable();
         }
     }
 
-    private Place place(PlannedJob job) {
+    private SourceJobs jobsOf(PlannedJob job) {
         String kind =
                 switch (job.job().scope()) {
                     case Scope.Live live -> "live data";
@@ -211,9 +211,9 @@ final class QueryReport implements Explanation {
                     case Scope.Places _, Scope.Shares _ -> "parts of split traces";
                 };
         String key = kind + ' ' + job.source();
-        return places.size() < MAX_PLACES
-                ? places.computeIfAbsent(key, _ -> new Place(job.source(), kind))
-                : places.getOrDefault(key, others);
+        return bySource.size() < MAX_SOURCES
+                ? bySource.computeIfAbsent(key, _ -> new SourceJobs(job.source(), kind))
+                : bySource.getOrDefault(key, others);
     }
 
     @Override
@@ -241,7 +241,7 @@ final class QueryReport implements Explanation {
         indexUse.ifPresent(use -> writeIndex(root.putObject("index"), use));
         ObjectNode jobs = root.putObject("jobs");
         ArrayNode listed = jobs.putArray("places");
-        places.values().forEach(place -> place.write(listed.addObject()));
+        bySource.values().forEach(source -> source.write(listed.addObject()));
         if (others.jobs > 0) {
             others.write(jobs.putObject("others"));
         }
@@ -276,7 +276,7 @@ final class QueryReport implements Explanation {
         node.put("completedJobs", work.completedJobs());
         node.put(
                 "cachedJobs",
-                others.cached + places.values().stream().mapToInt(p -> p.cached).sum());
+                others.cached + bySource.values().stream().mapToInt(p -> p.cached).sum());
         writeWork(node, work.work());
         node.put("peakMemoryBytes", peakMemoryBytes);
         node.put("queueMilliseconds", queuedNanos / NANOS_PER_MILLI);

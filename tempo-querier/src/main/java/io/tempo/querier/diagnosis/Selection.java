@@ -178,7 +178,7 @@ public record Selection(String query, long startSeconds, long endSeconds) {
      * stored in several blocks exactly if it matches the trace's spans in one of them.
      */
     public boolean isDecidedByFragments() {
-        return SpanRelations.isDecidedByParts(TraceQl.parseAndValidate(query));
+        return SpanRelations.isDecidedByFragments(TraceQl.parseAndValidate(query));
     }
 
     /**
@@ -186,7 +186,7 @@ public record Selection(String query, long startSeconds, long endSeconds) {
      * trace that this selection's query matches, each of them matches in some block.
      */
     public List<String> ofFragments() {
-        List<Pipeline> filters = SpanRelations.partFilters(TraceQl.parseAndValidate(query));
+        List<Pipeline> filters = SpanRelations.fragmentFilters(TraceQl.parseAndValidate(query));
         return filters.isEmpty() ? List.of(ALL) : filters.stream().map(Pipeline::text).toList();
     }
 

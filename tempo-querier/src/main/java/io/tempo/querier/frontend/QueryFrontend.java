@@ -86,8 +86,10 @@ public final class QueryFrontend {
     }
 
     /** Makes an answer of the diagnosis, whose queries all see the data as it was at one moment. */
-    public <T> T page(QueryContext query, PageQueries.Page<T> page) throws InterruptedException {
-        return answer(query, session -> page.answer(new PageQueries(session, traces, joins)));
+    public <T> T diagnose(QueryContext query, DiagnosisQueries.Answering<T> answering)
+            throws InterruptedException {
+        return answer(
+                query, session -> answering.answer(new DiagnosisQueries(session, traces, joins)));
     }
 
     /** The series of a metrics query. */

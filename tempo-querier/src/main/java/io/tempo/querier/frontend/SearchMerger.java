@@ -89,7 +89,7 @@ final class SearchMerger implements Merger {
                                                 && job.source().equals(timed.getFirst().source()))
                         .count();
         // A word or a pattern is mostly rare, and takes long to scan for.
-        boolean seeksText = LiteralSearch.of(task.partFilters()).isPresent();
+        boolean seeksText = LiteralSearch.of(task.fragmentFilters()).isPresent();
         return new RampUp(
                 ofAnyTime + (int) Math.max(NEWEST_JOBS, ofNewestBlock),
                 seeksText ? RampUp.PATIENCE : RampUp.LONG_PATIENCE,

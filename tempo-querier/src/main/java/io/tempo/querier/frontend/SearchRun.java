@@ -120,7 +120,7 @@ final class SearchRun {
                         : DeferredMatches.allowedIn(session.scans(task), task);
         if (scansParts) {
             Optional<Condition> exact =
-                    task.partFilters().stream()
+                    task.fragmentFilters().stream()
                             .filter(
                                     _ ->
                                             partial.areWanted()

@@ -20,17 +20,17 @@ record SessionSplitContext(QuerySession session) implements SplitContext {
     public List<SourceFragments> listSources(int leastSources) throws InterruptedException {
         List<SourceFragments> fragmentSources = new ArrayList<>();
         Task.ListRecent times = new Task.ListRecent(false);
-        List<PlannedJob> questions = new ArrayList<>();
+        List<PlannedJob> jobs = new ArrayList<>();
         for (Sources sources : session.sources()) {
             TenantId tenant = sources.tenant();
             sources.blocks()
                     .forEach(block -> fragmentSources.add(SourceFragments.of(tenant, block)));
             sources.recent().forEach(part -> fragmentSources.add(SourceFragments.of(tenant, part)));
-            sources.partitions().forEach(some -> questions.add(PlannedJob.of(some, tenant, times)));
+            sources.partitions().forEach(some -> jobs.add(PlannedJob.of(some, tenant, times)));
         }
-        if (fragmentSources.size() + questions.size() >= leastSources) {
+        if (fragmentSources.size() + jobs.size() >= leastSources) {
             session.runInOrder(
-                    questions,
+                    jobs,
                     (asked, result) ->
                             times.answerOf(result)
                                     .times()

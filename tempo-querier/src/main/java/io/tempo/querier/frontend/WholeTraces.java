@@ -16,7 +16,7 @@ import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.job.TracePlace;
+import io.tempo.querier.job.TraceLocation;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -177,7 +177,7 @@ final class WholeTraces {
         session.runInOrder(
                 shards.stream().map(shard -> shard.job(find)).toList(),
                 (job, result) -> {
-                    for (TracePlace part : find.answerOf(result).places()) {
+                    for (TraceLocation part : find.answerOf(result).places()) {
                         parts.add(part.id());
                         places.computeIfAbsent(part.id(), _ -> new LinkedHashSet<>())
                                 .addAll(TraceShard.of(job).placesOf(part.block()).toList());

@@ -12,7 +12,7 @@
  *       {@code TagMerger}.
  *   <li>A trace by its id: {@code TraceLookup}. Traces in several sources are found and joined by
  *       the package below, {@code split}.
- *   <li>Queries of the diagnosis and the map: {@code PageQueries}.
+ *   <li>Queries of the diagnosis and the map: {@code DiagnosisQueries}.
  * </ul>
  */
 package io.tempo.querier.frontend;

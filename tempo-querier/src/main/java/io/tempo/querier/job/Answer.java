@@ -82,7 +82,7 @@ public sealed interface Answer {
     }
 
     /** Where traces lie: one for each trace and each source that has spans of it. */
-    record Places(List<TracePlace> places) implements Answer {
+    record Places(List<TraceLocation> places) implements Answer {
 
         /** Of one source, about. */
         private static final long BYTES = 128;
@@ -131,16 +131,16 @@ public sealed interface Answer {
     /**
      * Ids of traces.
      *
-     * @param byPlace those of each source that was asked; empty if none has answered
+     * @param bySource those of each source that was asked; empty if none has answered
      * @param times of a live-store's spans, in unix nanoseconds; empty if it has none
      */
-    record Ids(List<TraceIds> byPlace, Optional<Bounds> times) implements Answer {
+    record Ids(List<TraceIds> bySource, Optional<Bounds> times) implements Answer {
 
         public static final Ids NONE = new Ids(List.of(), Optional.empty());
 
         @Override
         public long memoryBytes() {
-            return byPlace.stream().mapToLong(TraceIds::memoryBytes).sum();
+            return bySource.stream().mapToLong(TraceIds::memoryBytes).sum();
         }
     }
 }

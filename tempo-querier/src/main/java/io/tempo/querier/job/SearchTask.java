@@ -42,7 +42,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final boolean canFail;
     private final boolean needsWholeTraces;
     private final LongPredicate durations;
-    private final Supplier<List<Pipeline>> partFilters;
+    private final Supplier<List<Pipeline>> fragmentFilters;
 
     /** Only the query-frontend needs it. */
     private final Supplier<Condition> condition;
@@ -110,7 +110,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.canFail = query.body() instanceof Pipeline all && Conditions.canFail(all);
                 this.condition = () -> Conditions.of(query);
                 this.needsWholeTraces = SpanRelations.needsWholeTraces(query);
-                this.partFilters = () -> SpanRelations.partFilters(query);
+                this.fragmentFilters = () -> SpanRelations.fragmentFilters(query);
                 this.durations = SpanRelations.traceDurations(query);
             }
             case Question.Tags tags -> {
@@ -120,7 +120,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.canFail = false;
                 this.needsWholeTraces =
                         tags.tags().size() > 1 || tags.minNanos() > 0 || tags.maxNanos() > 0;
-                this.partFilters = () -> tags.tags().isEmpty() ? List.of() : byTags.filters();
+                this.fragmentFilters = () -> tags.tags().isEmpty() ? List.of() : byTags.filters();
                 this.durations = nanos -> nanos >= tags.minNanos();
                 this.condition =
                         () ->
@@ -229,8 +229,8 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     @Override
-    public List<Pipeline> partFilters() {
-        return partFilters.get();
+    public List<Pipeline> fragmentFilters() {
+        return fragmentFilters.get();
     }
 
     @Override

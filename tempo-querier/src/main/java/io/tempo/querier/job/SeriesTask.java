@@ -94,8 +94,8 @@ public boolean isOfSubset() { return subset < 1; }
     }
 
     @Override
-    public List<Pipeline> partFilters() {
-        return SpanRelations.partFilters(parsed);
+    public List<Pipeline> fragmentFilters() {
+        return SpanRelations.fragmentFilters(parsed);
     }
 
     @Override

@@ -95,9 +95,9 @@ public final class StoredSections {
     /**
      * Names the blocks that the live-stores are known to hold, or else the {@code unknown} ones.
      */
-    private static Scope withHeld(Scope place, StoredBlocks unknown) {
-        if (!(place instanceof Scope.Partitions scope) || scope.stored().onDemand().isEmpty()) {
-            return place;
+    private static Scope withHeld(Scope source, StoredBlocks unknown) {
+        if (!(source instanceof Scope.Partitions scope) || scope.stored().onDemand().isEmpty()) {
+            return source;
         }
         StoredSections sections = scope.stored().onDemand().orElseThrow();
         return new Scope.Partitions(
@@ -109,7 +109,7 @@ public final class StoredSections {
      * traces are taken for split ones, whose repeated spans count once.
      */
     private static SourceFragments named(SourceFragments share) {
-        Scope place = withHeld(share.source(), StoredBlocks.NONE);
-        return new SourceFragments(share.tenant(), place, share.times(), share.traces());
+        Scope source = withHeld(share.source(), StoredBlocks.NONE);
+        return new SourceFragments(share.tenant(), source, share.times(), share.traces());
     }
 }

@@ -63,8 +63,8 @@ public sealed interface Task<A extends Answer>
             return false;
         }
 
-        /** As {@link io.tempo.core.traceql.SpanRelations#partFilters}. */
-        default List<Pipeline> partFilters() {
+        /** As {@link io.tempo.core.traceql.SpanRelations#fragmentFilters}. */
+        default List<Pipeline> fragmentFilters() {
             return List.of();
         }
 

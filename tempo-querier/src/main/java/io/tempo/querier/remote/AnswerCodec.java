@@ -34,7 +34,7 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TraceOutline;
-import io.tempo.querier.job.TracePlace;
+import io.tempo.querier.job.TraceLocation;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -118,7 +118,7 @@ final class AnswerCodec {
 
     private static PlacesAnswer places(Answer.Places places) {
         PlacesAnswer.Builder list = PlacesAnswer.newBuilder();
-        for (TracePlace place : places.places()) {
+        for (TraceLocation place : places.places()) {
             list.addPlaces(
                     PlacesAnswer.Place.newBuilder()
                             .setTrace(JobCodec.bytes(place.id()))
@@ -251,7 +251,7 @@ final class AnswerCodec {
                 message.getPlacesList().stream()
                         .map(
                                 place ->
-                                        new TracePlace(
+                                        new TraceLocation(
                                                 Positions.id(place.getTrace()),
                                                 UUID.fromString(place.getBlock())))
                         .toList());

@@ -99,7 +99,7 @@ final class SplitCodec {
 
     static IdsAnswer encode(Answer.Ids answer) {
         IdsAnswer.Builder message = IdsAnswer.newBuilder();
-        answer.byPlace().forEach(ids -> message.addByPlace(bytes(ids)));
+        answer.bySource().forEach(ids -> message.addByPlace(bytes(ids)));
         answer.times().map(SplitCodec::window).ifPresent(message::setTimes);
         return message.build();
     }

@@ -131,14 +131,15 @@ final class QueryReportTest {
         }
         report.ended(FrontendKit.query(), new QueryWork(15_000, 15_000, places, 1, work));
         JsonNode jobs = json(report).path("jobs");
-        assertThat(jobs.path("places")).hasSize(QueryReport.MAX_PLACES);
+        assertThat(jobs.path("places")).hasSize(QueryReport.MAX_SOURCES);
         JsonNode one = jobs.path("places").path(7);
         assertThat(one.path("jobs").asInt()).isEqualTo(3);
         assertThat(one.path("skipped").asInt()).isEqualTo(1);
         assertThat(one.path("spans").asInt()).isEqualTo(20);
         JsonNode others = jobs.path("others");
-        assertThat(others.path("jobs").asInt()).isEqualTo(3 * (places - QueryReport.MAX_PLACES));
-        assertThat(others.path("bytes").asInt()).isEqualTo(200 * (places - QueryReport.MAX_PLACES));
+        assertThat(others.path("jobs").asInt()).isEqualTo(3 * (places - QueryReport.MAX_SOURCES));
+        assertThat(others.path("bytes").asInt())
+                .isEqualTo(200 * (places - QueryReport.MAX_SOURCES));
     }
 
     @Test

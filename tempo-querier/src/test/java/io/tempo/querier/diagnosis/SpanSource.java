@@ -209,7 +209,8 @@ public final class SpanSource {
             }
         }
         Instant now = Instant.ofEpochSecond(PRESENT);
-        return kit.page(queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
+        return kit.diagnose(
+                queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
     }
 
     /** How many traces a query finds in the first minutes of the tests. */

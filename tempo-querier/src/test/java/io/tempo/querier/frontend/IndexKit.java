@@ -113,9 +113,9 @@ public final class IndexKit {
     }
 
     /** Answers a request of the diagnosis with a server of its own. */
-    public <T> T page(PageQueries.Page<T> page) throws InterruptedException {
+    public <T> T diagnose(DiagnosisQueries.Answering<T> answering) throws InterruptedException {
         try (Server server = server()) {
-            return server.frontend.page(FrontendKit.query(), page);
+            return server.frontend.diagnose(FrontendKit.query(), answering);
         }
     }
 

@@ -17,7 +17,7 @@ import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.job.TracePlace;
+import io.tempo.querier.job.TraceLocation;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -139,10 +139,10 @@ final class QueriesAtOnceTest {
         }
 
         private JobResult result(int index, boolean readable) {
-            TracePlace place =
-                    new TracePlace(new TraceId(number + 1, index), new UUID(number, index));
+            TraceLocation place =
+                    new TraceLocation(new TraceId(number + 1, index), new UUID(number, index));
             List<String> unreadable = readable ? List.of() : List.of("block " + index);
-            List<TracePlace> places = Collections.nCopies(index % 3 == 0 ? 200 : 1, place);
+            List<TraceLocation> places = Collections.nCopies(index % 3 == 0 ? 200 : 1, place);
             return new JobResult(
                     new Answer.Places(places), JobWork.NONE.withUnreadable(unreadable));
         }

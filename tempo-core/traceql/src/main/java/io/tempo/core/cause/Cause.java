@@ -44,7 +44,7 @@ final class Cause {
      * A span that ends within the last 1/20 of a call that timed out is taken to have ended because
      * of the deadline. This constant is the divisor.
      */
-    private static final int DEADLINE_PART = 20;
+    private static final int DEADLINE_DIVISOR = 20;
 
     private final SpanTree tree;
     private final SpanTexts texts;
@@ -201,7 +201,7 @@ final class Cause {
         if (top.error().isCancellation()
                 && !tree.beganAfter(span, responder)
                 && tree.end(responder) - tree.end(span)
-                        <= tree.duration(responder) / DEADLINE_PART) {
+                        <= tree.duration(responder) / DEADLINE_DIVISOR) {
             blame(top, Outcome.CANCELLED, true);
         } else if (texts.answersInBody(span)
                 || texts.answersInBody(tree.parent(span))
@@ -358,7 +358,7 @@ final class Cause {
                 Set<Integer> running =
                         runningAtEndOf(
                                 origin,
-                                error.isTimeout() ? tree.duration(origin) / DEADLINE_PART : 0);
+                                error.isTimeout() ? tree.duration(origin) / DEADLINE_DIVISOR : 0);
                 origins.removeAll(running);
                 running.stream()
                         .filter(
@@ -407,7 +407,7 @@ final class Cause {
                                         > end
                                                 - Math.min(
                                                         slackNanos,
-                                                        tree.duration(span) / DEADLINE_PART)
+                                                        tree.duration(span) / DEADLINE_DIVISOR)
                                 || wasCancelled(span, end))) {
                     running.add(span);
                 }

@@ -28,7 +28,7 @@ public final class SpanRelations {
      * Whether a search finds a trace exactly if it finds one of its fragments. Services and
      * operations are taken as each fragment names them.
      */
-    public static boolean isDecidedByParts(Query query) {
+    public static boolean isDecidedByFragments(Query query) {
         if (!(query.body() instanceof Pipeline(List<Stage> stages, _))) {
             return !needsWholeTraces(query);
         }
@@ -69,7 +69,7 @@ public final class SpanRelations {
      * Filters of which each finds a span in some fragment of every trace that matches, however the
      * trace is split. Each is a pipeline of one stage. There may be none.
      */
-    public static List<Pipeline> partFilters(Query query) {
+    public static List<Pipeline> fragmentFilters(Query query) {
         List<FieldExpression> required =
                 query.pipelines()
                         .map(SpanRelations::required)
@@ -80,7 +80,7 @@ public final class SpanRelations {
                 .toList();
     }
 
-    /** The conditions that a span must all meet to pass one of the {@link #partFilters}. */
+    /** The conditions that a span must all meet to pass one of the {@link #fragmentFilters}. */
     public static List<FieldExpression> conditions(Pipeline filter) {
         return operands(((SpansetFilter) filter.stages().getFirst()).expression(), Operator.AND);
     }

@@ -55,7 +55,7 @@ class LiteralSearchTest {
     }
 
     private static Optional<BitSet> candidates(Query query, BlockReader block) {
-        return LiteralSearch.of(SpanRelations.partFilters(query))
+        return LiteralSearch.of(SpanRelations.fragmentFilters(query))
                 .flatMap(search -> search.candidates(block.table(0)));
     }
 

@@ -38,7 +38,7 @@ public final class IncidentAlerts implements AutoCloseable {
     private final Clock clock;
     private final Counter successes;
     private final Counter failures;
-    private final PeriodicTask looking;
+    private final PeriodicTask polling;
     private final PeriodicTask sending;
     private final Map<TenantId, TenantAlerts> alerts = new ConcurrentHashMap<>();
 
@@ -82,7 +82,7 @@ public final class IncidentAlerts implements AutoCloseable {
                         "cannot send alerts to Alertmanager, will retry",
                         metrics,
                         this::send);
-        looking =
+        polling =
                 new PeriodicTask(
                         "incident-search",
                         "the search for incidents is incomplete, will retry",
@@ -111,7 +111,7 @@ public final class IncidentAlerts implements AutoCloseable {
         // Pause even if searching all tenants took longer than the interval, so that other queries
         // get a turn.
         Duration pause = interval.dividedBy(6);
-        looking.start(
+        polling.start(
                 () -> {
                     Duration rest = interval.minus(lastRound);
                     return rest.compareTo(pause) > 0 ? rest : pause;
@@ -195,7 +195,7 @@ public final class IncidentAlerts implements AutoCloseable {
      */
     @Override
     public void close() {
-        looking.close();
+        polling.close();
         sending.close();
         alertmanager.close();
     }

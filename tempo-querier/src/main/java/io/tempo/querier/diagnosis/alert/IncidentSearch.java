@@ -47,7 +47,7 @@ final class IncidentSearch {
         CompletableFuture<Void> answered = new CompletableFuture<>();
         Caller caller = new Caller(List.of(tenant), () -> false, answered);
         try {
-            return frontend.page(
+            return frontend.diagnose(
                     new QueryContext(caller, Operation.SEARCH, "{ }", TIMEOUT, Explanation.NONE),
                     queries ->
                             poll(

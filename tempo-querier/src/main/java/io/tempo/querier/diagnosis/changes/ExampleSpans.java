@@ -6,7 +6,7 @@ import io.tempo.querier.diagnosis.count.FindSpanIds;
 import io.tempo.querier.diagnosis.count.OrphanSpans;
 import io.tempo.querier.diagnosis.count.TraceRange;
 import io.tempo.querier.diagnosis.population.Population;
-import io.tempo.querier.frontend.PageQueries;
+import io.tempo.querier.frontend.DiagnosisQueries;
 import io.tempo.querier.job.SourceFragments;
 
 import java.util.HashMap;
@@ -33,7 +33,7 @@ final class ExampleSpans {
         if (unknown.isEmpty()) {
             return;
         }
-        PageQueries queries = population.session().queries();
+        DiagnosisQueries queries = population.session().queries();
         Set<Object> sources =
                 queries
                         .sourcesOf(

@@ -16,7 +16,7 @@ import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.errors.FieldShares;
 import io.tempo.querier.diagnosis.population.AttributeSampler;
 import io.tempo.querier.diagnosis.population.Population;
-import io.tempo.querier.frontend.PageQueries.Located;
+import io.tempo.querier.frontend.DiagnosisQueries.Located;
 
 import java.util.ArrayList;
 import java.util.HashMap;

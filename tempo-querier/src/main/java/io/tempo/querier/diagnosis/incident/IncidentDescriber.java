@@ -42,7 +42,7 @@ final class IncidentDescriber {
      */
     private static final double CONFIRMED_SHARE = 0.2;
 
-    private final DetectedIncident finding;
+    private final DetectedIncident detected;
     private final Fault fault;
     private final Population population;
     private final boolean withAttributes;
@@ -79,40 +79,41 @@ final class IncidentDescriber {
      * Creates a describer. {@code population} must hold the queried traces in the time of the
      * incident, and count their errors.
      */
-    IncidentDescriber(DetectedIncident finding, Population population, boolean withAttributes) {
-        this.finding = finding;
-        this.fault = finding.fault();
+    IncidentDescriber(DetectedIncident detected, Population population, boolean withAttributes) {
+        this.detected = detected;
+        this.fault = detected.fault();
         this.population = population;
         this.withAttributes = withAttributes;
         wording =
                 new IncidentText(
                         fault.graph(),
-                        Services.shortener(finding.series().services()),
-                        finding.series().grid());
-        cause = fault.cause(finding.kind());
+                        Services.shortener(detected.series().services()),
+                        detected.series().grid());
+        cause = fault.cause(detected.kind());
         measured = fault.inOneRoute(cause);
-        firstMillis = 1000 * finding.start();
-        lastMillis = 1000 * finding.end() - 1;
+        firstMillis = 1000 * detected.start();
+        lastMillis = 1000 * detected.end() - 1;
     }
 
     /** Returns the described incident; empty if it affected none of the queried traces. */
     Optional<Incident> incident(IncidentReport.Comparison compared) throws InterruptedException {
         boolean hits =
-                finding.isSilence()
+                detected.isSilence()
                         ? describeSilence()
-                        : finding.kind().isError() ? describeErrors() : describeDelay();
+                        : detected.kind().isError() ? describeErrors() : describeDelay();
         if (!hits) {
             return Optional.empty();
         }
         // Make the start and the end more precise than a time step, from the first and last
         // affected request.
-        long step = 1000L * finding.series().grid().stepSeconds();
-        long start = Math.clamp(firstMillis, 1000 * finding.start(), 1000 * finding.start() + step);
-        long end = 1000 * finding.end();
-        end = finding.isOngoing() ? end : Math.clamp(lastMillis + 1, end - step, end);
+        long step = 1000L * detected.series().grid().stepSeconds();
+        long start =
+                Math.clamp(firstMillis, 1000 * detected.start(), 1000 * detected.start() + step);
+        long end = 1000 * detected.end();
+        end = detected.isOngoing() ? end : Math.clamp(lastMillis + 1, end - step, end);
         String harm =
-                finding.isSilence()
-                        ? wording.missing(cause, finding)
+                detected.isSilence()
+                        ? wording.missing(cause, detected)
                         : wording.harm(
                                 error == null
                                         ? Anomaly.Kind.DELAY
@@ -125,7 +126,7 @@ final class IncidentDescriber {
         IncidentText.Figure figure = wording.figure(measured);
         return Optional.of(
                 new Incident(
-                        finding.id().text(),
+                        detected.id().text(),
                         kind,
                         wording.serviceOf(cause, fault.suspect(cause.kind())),
                         operation,
@@ -134,7 +135,7 @@ final class IncidentDescriber {
                                 harm,
                                 figure.text(),
                                 title + ": " + harm + "; " + figure.text()),
-                        new IncidentReport.Time(start, Math.max(start, end), finding.isOngoing()),
+                        new IncidentReport.Time(start, Math.max(start, end), detected.isOngoing()),
                         new IncidentReport.Impact(
                                 Figures.rounded(figure.before()),
                                 Figures.rounded(figure.inside()),
@@ -143,7 +144,7 @@ final class IncidentDescriber {
                                 routes.stream().limit(MAX_ROUTES).toList()),
                         error,
                         shared,
-                        finding.isSilence() ? null : release(),
+                        detected.isSilence() ? null : release(),
                         consequences(),
                         query,
                         example,
@@ -157,7 +158,7 @@ final class IncidentDescriber {
     private IncidentReport.Release release() {
         CallGraph.Node suspect = fault.suspect(cause.kind());
         boolean isOwn = !suspect.isService() || suspect.name().equals(cause.subject().service());
-        return isOwn ? Releases.behind(cause, finding.series()).orElse(null) : null;
+        return isOwn ? Releases.behind(cause, detected.series()).orElse(null) : null;
     }
 
     private boolean describeSilence() {
@@ -165,11 +166,11 @@ final class IncidentDescriber {
         // Ignore the first and the last time step, in which traffic had stopped for only part of
         // the time.
         boolean isTotal =
-                finding.series()
+                detected.series()
                                 .sum(cause.buckets().keySet())
                                 .stored(cause.from() + 1, cause.to() - 1)
                         == 0;
-        title = wording.silence(cause, fault.silentConsumer(), finding.isOngoing(), isTotal);
+        title = wording.silence(cause, fault.silentConsumer(), detected.isOngoing(), isTotal);
         requests = cause.inside().some().requests();
         isEstimate = requests != cause.inside().some().stored();
         String service = cause.subject().service();
@@ -178,7 +179,7 @@ final class IncidentDescriber {
                         cause.buckets().keySet(),
                         Comparator.comparingDouble(
                                 key ->
-                                        finding.series()
+                                        detected.series()
                                                 .sum(List.of(key))
                                                 .stored(
                                                         cause.from() - TimeGrid.USUAL,
@@ -200,7 +201,7 @@ final class IncidentDescriber {
                 ErrorGroups.groupsOf(population).stream().filter(group -> !group.noise()).toList();
         List<Anomaly> anomalies =
                 fault.anomalies().stream()
-                        .filter(anomaly -> anomaly.kind() == finding.kind())
+                        .filter(anomaly -> anomaly.kind() == detected.kind())
                         .toList();
         Set<String> ids = all.stream().map(ErrorReport.Group::id).collect(Collectors.toSet());
         List<ErrorReport.Group> groups =
@@ -220,17 +221,17 @@ final class IncidentDescriber {
                         groups.stream()
                                 .mapToLong(
                                         group ->
-                                                finding.kind() == Anomaly.Kind.FAILURES
+                                                detected.kind() == Anomaly.Kind.FAILURES
                                                         ? group.failed()
                                                         : group.refused() + group.cancelled())
                                 .sum(),
                         groups.stream().mapToLong(ErrorReport.Group::requests).max().orElse(0));
         boolean isWhole =
                 population.selection().isEverything()
-                        && !(finding.isFailing() && finding.isOngoing());
+                        && !(detected.isFailing() && detected.isOngoing());
         if (requests == 0
                 || (isWhole
-                        && !finding.isOngoing()
+                        && !detected.isOngoing()
                         && requests
                                 < CONFIRMED_SHARE
                                         * cause.harm()
@@ -243,7 +244,7 @@ final class IncidentDescriber {
                         .findFirst()
                         .orElse(groups.getFirst());
         hasFailed = 2.0 * groups.stream().mapToLong(ErrorReport.Group::failed).sum() > requests;
-        kind = finding.isFailing() ? IncidentKind.FAILING : IncidentKind.ERRORS;
+        kind = detected.isFailing() ? IncidentKind.FAILING : IncidentKind.ERRORS;
         operation = first.operation();
         query = first.query();
         isEstimate = groups.stream().anyMatch(ErrorReport.Group::estimated);
@@ -388,7 +389,7 @@ final class IncidentDescriber {
                         .flatMap(one -> fault.worstOfEachSubject(one).stream())
                         .filter(
                                 anomaly ->
-                                        finding.kind() != Anomaly.Kind.BLACKOUT
+                                        detected.kind() != Anomaly.Kind.BLACKOUT
                                                 && (anomaly.isHarmful()
                                                         || anomaly.kind() == Anomaly.Kind.SILENCE))
                         .filter(

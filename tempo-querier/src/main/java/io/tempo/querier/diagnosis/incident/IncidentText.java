@@ -175,8 +175,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      * Describes how much traffic is missing, such as "about 120 requests are missing". If traffic
      * has not resumed, it is counted up to the end of the time range.
      */
-    String missing(Anomaly silence, DetectedIncident finding) {
-        int end = Math.min(silence.to(), grid.stepOf(finding.end() + grid.stepSeconds() - 1));
+    String missing(Anomaly silence, DetectedIncident detected) {
+        int end = Math.min(silence.to(), grid.stepOf(detected.end() + grid.stepSeconds() - 1));
         if (silence.subject().kind() == SeriesKey.Kind.QUEUE) {
             return shown(silence.subject().otherService())
                     + " sent "

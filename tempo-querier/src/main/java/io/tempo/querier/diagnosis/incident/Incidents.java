@@ -99,7 +99,7 @@ public final class Incidents {
     private final long rangeEnd;
 
     /** All detected incidents, including those that ended before the queried range. */
-    private final List<DetectedIncident> findings = new ArrayList<>();
+    private final List<DetectedIncident> detections = new ArrayList<>();
 
     private final Set<String> warnings = new LinkedHashSet<>();
 
@@ -193,11 +193,12 @@ public final class Incidents {
             CallGraph graph = new CallGraph(series);
             anomalies.addAll(
                     SilenceDetector.in(series, graph, Math.clamp(arrived, 0, grid.steps())));
-            findings.clear();
+            detections.clear();
             Fault.among(anomalies, graph)
-                    .forEach(fault -> findings.add(DetectedIncident.of(fault, series, rangeEnd)));
+                    .forEach(fault -> detections.add(DetectedIncident.of(fault, series, rangeEnd)));
             if (horizon >= now - RECENT_SECONDS
-                    || findings.stream().noneMatch(one -> one.isIn(selection) && one.isCutOff())) {
+                    || detections.stream()
+                            .noneMatch(one -> one.isIn(selection) && one.isCutOff())) {
                 break;
             }
         }
@@ -257,8 +258,8 @@ public final class Incidents {
         TimeGrid shared = gridUpTo(end);
         SeriesSet series = new SeriesSet(shared, filtered.routes(stepSeconds), session::holdJoin);
         warnings.addAll(filtered.warnings());
-        findings.removeIf(one -> one.isSilence() && !hadRequests(series, one.fault().worst()));
-        List<DetectedIncident> known = List.copyOf(findings);
+        detections.removeIf(one -> one.isSilence() && !hadRequests(series, one.fault().worst()));
+        List<DetectedIncident> known = List.copyOf(detections);
         known.stream()
                 .filter(
                         one ->
@@ -269,12 +270,12 @@ public final class Incidents {
                                                                 && hadRequests(series, anomaly)))
                 .forEach(silencing::add);
         for (Fault fault : Fault.among(AnomalyDetector.in(series), new CallGraph(series))) {
-            DetectedIncident finding = DetectedIncident.of(fault, series, rangeEnd);
+            DetectedIncident detected = DetectedIncident.of(fault, series, rangeEnd);
             // If the filter selects errors, any rare error seems to fail all requests, so skip such
             // findings.
-            if (!finding.isFailing()
+            if (!detected.isFailing()
                     && known.stream().noneMatch(one -> one.fault().covers(fault))) {
-                findings.add(finding);
+                detections.add(detected);
             }
         }
     }
@@ -287,7 +288,7 @@ public final class Incidents {
 
     private List<DetectedIncident> inRange() throws InterruptedException {
         List<DetectedIncident> found = new ArrayList<>();
-        for (DetectedIncident one : findings) {
+        for (DetectedIncident one : detections) {
             if (one.isIn(selection) && !(one.isSilence() && isDaily(one))) {
                 found.add(one);
             }
@@ -364,17 +365,18 @@ public final class Incidents {
      * requests have failed for as far back as was read and still do, only the queried range is
      * counted.
      */
-    private Population populationOf(DetectedIncident finding, Selection traces)
+    private Population populationOf(DetectedIncident detected, Selection traces)
             throws InterruptedException {
         long start =
-                finding.isFailing() && finding.isOngoing()
-                        ? Math.max(finding.start(), selection.startSeconds())
-                        : finding.start();
+                detected.isFailing() && detected.isOngoing()
+                        ? Math.max(detected.start(), selection.startSeconds())
+                        : detected.start();
         Selection time =
                 traces.during(
                         start,
-                        Math.max(start, finding.isOngoing() ? finding.end() : finding.end() - 1));
-        return !traces.isEverything() && !finding.isSilence()
+                        Math.max(
+                                start, detected.isOngoing() ? detected.end() : detected.end() - 1));
+        return !traces.isEverything() && !detected.isSilence()
                 ? filtered.during(time.startSeconds(), time.endSeconds(), Stratum.Kind.ERROR)
                 : Population.of(session, time, time.seconds(), Stratum.Kind.ERROR);
     }
@@ -394,25 +396,25 @@ public final class Incidents {
      * only in part. The baseline avoids earlier incidents, since the recovery from one would look
      * like a change.
      */
-    private Comparison comparisonOf(DetectedIncident finding) {
-        long length = finding.end() - finding.start();
+    private Comparison comparisonOf(DetectedIncident detected) {
+        long length = detected.end() - detected.start();
         long margin = length > 4L * stepSeconds ? stepSeconds : 0;
         long wanted =
                 Math.clamp(
                         length,
                         (long) BASELINE_STEPS * stepSeconds,
                         (long) TimeGrid.USUAL * stepSeconds);
-        long earliest = finding.start() - (long) TimeGrid.USUAL * stepSeconds;
+        long earliest = detected.start() - (long) TimeGrid.USUAL * stepSeconds;
         long least = (long) LEAST_BASELINE_STEPS * stepSeconds;
-        long to = finding.start();
+        long to = detected.start();
         long from = to - wanted;
         List<DetectedIncident> ended =
-                findings.stream()
+                detections.stream()
                         .filter(
                                 one ->
                                         !one.isOngoing()
-                                                && one.start() < finding.start()
-                                                && one.end() <= finding.start() + stepSeconds)
+                                                && one.start() < detected.start()
+                                                && one.end() <= detected.start() + stepSeconds)
                         .sorted(Comparator.comparingLong(one -> -one.end()))
                         .toList();
         for (DetectedIncident earlier : ended) {
@@ -424,8 +426,8 @@ public final class Incidents {
             }
         }
         return new Comparison(
-                finding.start() + margin,
-                finding.isOngoing() ? finding.end() : finding.end() - margin - 1,
+                detected.start() + margin,
+                detected.isOngoing() ? detected.end() : detected.end() - margin - 1,
                 Math.max(0, from),
                 Math.max(0, to - 1));
     }

@@ -11,7 +11,7 @@ import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.count.JoinedTrace;
 import io.tempo.querier.diagnosis.count.ListMatchingTraces;
 import io.tempo.querier.diagnosis.count.SelectedTraces;
-import io.tempo.querier.frontend.PageQueries.Located;
+import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceFragments;
 
 import java.util.ArrayList;
@@ -127,7 +127,7 @@ public final class AttributeSampler {
      */
     public Picked pick(ListMatchingTraces.Test test, LongStream hashes, int limit)
             throws InterruptedException {
-        ListMatchingTraces question =
+        ListMatchingTraces query =
                 new ListMatchingTraces(choice, test, HashIndex.of(hashes), excluded, limit);
         List<SourceFragments> scopes =
                 CountedRange.spread(population.range().rowGroups(choice.extent(), false));
@@ -142,10 +142,10 @@ public final class AttributeSampler {
             int end = Math.min(scopes.size(), Math.max(first, 4 * asked));
             session.queries()
                     .ask(
-                            question,
+                            query,
                             scopes.subList(asked, end),
                             (source, answer) -> {
-                                double last = add(question, source, answer.list(), found);
+                                double last = add(query, source, answer.list(), found);
                                 share[0] =
                                         answer.list().rows() < limit
                                                 ? share[0]
@@ -154,7 +154,7 @@ public final class AttributeSampler {
             asked = end;
         }
         if (test == ListMatchingTraces.Test.ERROR && found.size() < limit) {
-            addJoinedErrors(question, found);
+            addJoinedErrors(query, found);
         }
         List<Pick> picks = new ArrayList<>();
         Set<Object> pages = new HashSet<>();
@@ -180,7 +180,7 @@ public final class AttributeSampler {
      * ListMatchingTraces#SAMPLING_HASH} in the list.
      */
     private double add(
-            ListMatchingTraces question,
+            ListMatchingTraces query,
             SourceFragments source,
             PackedColumns list,
             Map<Long, Pick> found) {
@@ -191,7 +191,7 @@ public final class AttributeSampler {
                     Double.longBitsToDouble(list.get(ListMatchingTraces.SAMPLING_HASH, row));
             last = Math.max(last, samplingHash);
             JoinedTrace split = joined.find(key) < 0 ? null : joined.get(joined.find(key));
-            if (split == null || passes(question, split)) {
+            if (split == null || passes(query, split)) {
                 TraceId id =
                         new TraceId(
                                 list.get(ListMatchingTraces.ID_HIGH, row),
@@ -219,10 +219,10 @@ public final class AttributeSampler {
      * Tests the errors of a trace again after its spans from several blocks were put together,
      * since a single block cannot tell which errors were only passed on.
      */
-    private boolean passes(ListMatchingTraces question, JoinedTrace trace) {
+    private boolean passes(ListMatchingTraces query, JoinedTrace trace) {
         return !ListMatchingTraces.hasAny(trace.errors(), excluded)
-                && (question.test() != ListMatchingTraces.Test.ERROR
-                        || ListMatchingTraces.hasAny(trace.errors(), question.wanted()));
+                && (query.test() != ListMatchingTraces.Test.ERROR
+                        || ListMatchingTraces.hasAny(trace.errors(), query.wanted()));
     }
 
     /**
@@ -230,12 +230,12 @@ public final class AttributeSampler {
      * blocks. Some errors, such as time-outs, get their final {@link ErrorKey} only when those
      * parts are put together.
      */
-    private void addJoinedErrors(ListMatchingTraces question, Map<Long, Pick> found) {
-        for (int number = 0; number < joined.size() && found.size() < question.limit(); number++) {
+    private void addJoinedErrors(ListMatchingTraces query, Map<Long, Pick> found) {
+        for (int number = 0; number < joined.size() && found.size() < query.limit(); number++) {
             long key = joined.key(number);
             if (joined.hasErrors(number) && choice.selects(key) && !found.containsKey(key)) {
                 JoinedTrace trace = joined.get(number);
-                if (passes(question, trace) && trace.isIn(choice.extent())) {
+                if (passes(query, trace) && trace.isIn(choice.extent())) {
                     ErrorRow error = trace.errors().getFirst();
                     Located located = new Located(error.trace(), trace.sources());
                     found.put(

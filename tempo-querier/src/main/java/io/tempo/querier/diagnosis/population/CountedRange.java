@@ -50,7 +50,7 @@ public final class CountedRange {
      * If a range has more traces than {@link DiagnosisSession.Limits#traces} allows, only a sample
      * is read. Its size is that limit divided by this number.
      */
-    private static final int SAMPLE_PART = 5;
+    private static final int SAMPLE_DIVISOR = 5;
 
     /**
      * A range with up to this many traces counts as small. In a larger one, each trace whose spans
@@ -118,7 +118,7 @@ public final class CountedRange {
         }
         double traces = traces(sources, extent, 0);
         double share =
-                traces <= limit ? 1 : (double) session.limits().traces() / SAMPLE_PART / traces;
+                traces <= limit ? 1 : (double) session.limits().traces() / SAMPLE_DIVISOR / traces;
         return session.shared(
                 new CountedRange(
                         session,
@@ -319,11 +319,11 @@ public final class CountedRange {
      * to {@code answers}.
      */
     public void ask(
-            RowsQuery question,
+            RowsQuery query,
             boolean withNeighbours,
             BiConsumer<SourceFragments, RowsResult> answers)
             throws InterruptedException {
-        session.queries().ask(question, rowGroups(question.extent(), withNeighbours), answers);
+        session.queries().ask(query, rowGroups(query.extent(), withNeighbours), answers);
     }
 
     /**

@@ -16,9 +16,9 @@ import io.tempo.querier.diagnosis.count.KeyBloomFilter;
 import io.tempo.querier.diagnosis.count.SelectedTraces;
 import io.tempo.querier.diagnosis.count.SumStoredCounts;
 import io.tempo.querier.diagnosis.count.TraceRange;
+import io.tempo.querier.frontend.DiagnosisQueries;
+import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.frontend.MetricsAnswer;
-import io.tempo.querier.frontend.PageQueries;
-import io.tempo.querier.frontend.PageQueries.Located;
 import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -54,7 +54,7 @@ public final class DiagnosisSession {
      */
     private static final long SERIES_BYTES_PER_CELL = 80;
 
-    private final PageQueries queries;
+    private final DiagnosisQueries queries;
     private final Instant now;
     private final Limits limits;
     private final boolean sharesJoins;
@@ -84,7 +84,8 @@ public final class DiagnosisSession {
      * @param sharesJoins whether the session may reuse the traces that another request has put
      *     together from several blocks, although spans may have arrived since
      */
-    public DiagnosisSession(PageQueries queries, Instant now, Limits limits, boolean sharesJoins) {
+    public DiagnosisSession(
+            DiagnosisQueries queries, Instant now, Limits limits, boolean sharesJoins) {
         this.queries = queries;
         this.now = now;
         this.limits = limits;
@@ -97,7 +98,7 @@ public final class DiagnosisSession {
     }
 
     /** Returns the interface through which this session runs its queries. */
-    public PageQueries queries() {
+    public DiagnosisQueries queries() {
         return queries;
     }
 
@@ -210,11 +211,11 @@ public final class DiagnosisSession {
      * in several blocks is counted in each of them.
      */
     public CountTable sums(CountPlan plan) throws InterruptedException {
-        SumStoredCounts question = new SumStoredCounts(plan);
+        SumStoredCounts query = new SumStoredCounts(plan);
         CountTable all = new CountTable(plan);
         queries.ask(
-                question,
-                CountedRange.near(queries.sources(), question.extent(), 0),
+                query,
+                CountedRange.near(queries.sources(), query.extent(), 0),
                 (_, answer) -> {
                     all.add(answer.countTable());
                     hold(all.memoryBytes());

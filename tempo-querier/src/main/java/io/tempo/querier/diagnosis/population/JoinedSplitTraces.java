@@ -14,7 +14,7 @@ import io.tempo.querier.diagnosis.count.OrphanSpans;
 import io.tempo.querier.diagnosis.count.ReadFragments;
 import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.SampleCallTrees;
-import io.tempo.querier.frontend.PageQueries.Located;
+import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceFragments;
 
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ final class JoinedSplitTraces implements Weighed {
      * In a range with over 200,000 traces, {@link DiagnosisSession.Limits#unsureTraces} is divided
      * by this number, since reading the spans of a trace costs more there.
      */
-    private static final int LARGE_RANGE_PART = 100;
+    private static final int LARGE_RANGE_DIVISOR = 100;
 
     private final CountedRange.Listed listed;
     private final FragmentJoin join;
@@ -78,7 +78,7 @@ final class JoinedSplitTraces implements Weighed {
         }
         JoinedSplitTraces traces = new JoinedSplitTraces(listed, new FragmentJoin(fragments));
         List<Integer> unsure = traces.judge();
-        int most = session.limits().unsureTraces() / (range.isSmall() ? 1 : LARGE_RANGE_PART);
+        int most = session.limits().unsureTraces() / (range.isSmall() ? 1 : LARGE_RANGE_DIVISOR);
         if (unsure.size() <= most && !listed.extent().onlyErrors()) {
             traces.judgeBySpans(unsure, session);
         }

@@ -216,7 +216,7 @@ public final class Population {
         range.ask(
                 filter == null
                         ? new CountTraces(whole, plan, List.of(), false, withErrorDetails)
-                        : filter.question(whole, plan, withErrorDetails),
+                        : filter.countQuery(whole, plan, withErrorDetails),
                 filter != null,
                 (_, answer) -> {
                     all.countTable.add(answer.countTable());

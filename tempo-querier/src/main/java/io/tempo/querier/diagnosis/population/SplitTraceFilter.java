@@ -7,7 +7,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.count.CountTraces;
 import io.tempo.querier.diagnosis.count.SelectedTraces;
-import io.tempo.querier.frontend.PageQueries.Located;
+import io.tempo.querier.frontend.DiagnosisQueries.Located;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -57,11 +57,11 @@ final class SplitTraceFilter {
      * Returns the query that counts the traces which lie wholly in one block, and runs the {@link
      * #tests} on each block's part of the other traces.
      */
-    CountTraces question(SelectedTraces undecided, CountPlan plan, boolean withErrorDetails) {
+    CountTraces countQuery(SelectedTraces undecided, CountPlan plan, boolean withErrorDetails) {
         return new CountTraces(undecided, plan, tests, relatesSpans, withErrorDetails);
     }
 
-    /** Records the test results that one job returned for {@link #question}. */
+    /** Records the test results that one job returned for {@link #countQuery}. */
     void add(PackedColumns list) {
         for (int row = 0; row < list.rows(); row++) {
             int trace = joined.find(list.get(CountTraces.KEY, row));

@@ -53,7 +53,7 @@ public final class ChainLookup {
                     (job, result) -> {
                         SourceFragments asked =
                                 ((Scope.Shares) job.job().scope()).shares().getFirst();
-                        List<TraceIds> traces = Task.FindSplit.PARTS.answerOf(result).byPlace();
+                        List<TraceIds> traces = Task.FindSplit.PARTS.answerOf(result).bySource();
                         chains.add(asked.with(TraceIds.NONE), TraceIds.union(traces));
                     });
         }

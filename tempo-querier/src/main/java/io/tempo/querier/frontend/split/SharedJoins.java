@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
  * Thread-safe.
  */
 public final class SharedJoins {
-    private static final int POOL_PART = 16;
+    private static final int POOL_DIVISOR = 16;
 
     /** It is short, since nothing tells this cache of late spans or of redactions. */
     private static final Duration LIFETIME = Duration.ofSeconds(10);
@@ -42,7 +42,7 @@ public final class SharedJoins {
                         .executor(Runnable::run)
                         .buildAsync();
         pool.addCache(
-                pool.capacity() / POOL_PART,
+                pool.capacity() / POOL_DIVISOR,
                 joins.synchronous().policy().eviction().orElseThrow()::setMaximum,
                 () -> !joins.asMap().isEmpty());
     }

@@ -123,7 +123,7 @@ final class SplitPlanner {
     private List<Condition> conditions() {
         return !task.usesIndex() || fragmentSources.size() < 2
                 ? List.of()
-                : task.partFilters().stream()
+                : task.fragmentFilters().stream()
                         .map(Conditions::of)
                         .filter(condition -> !condition.equals(Condition.ALWAYS))
                         .limit(MAX_FILTERS)

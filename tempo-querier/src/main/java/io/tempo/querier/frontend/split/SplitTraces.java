@@ -115,7 +115,7 @@ public final class SplitTraces {
                 jobs,
                 (job, result) -> {
                     List<SourceFragments> sources = sourcesOf(job);
-                    List<TraceIds> traces = ((Answer.Ids) result.answer()).byPlace();
+                    List<TraceIds> traces = ((Answer.Ids) result.answer()).bySource();
                     List<SourceFragments> shares =
                             IntStream.range(0, traces.size())
                                     .mapToObj(i -> sources.get(i).with(traces.get(i)))

@@ -49,7 +49,7 @@ public final class LiteralSearch {
      * The search for the longest pattern or word, which is probably the rarest; empty if there is
      * none.
      *
-     * @param filters as {@link SpanRelations#partFilters}
+     * @param filters as {@link SpanRelations#fragmentFilters}
      */
     public static Optional<LiteralSearch> of(List<Pipeline> filters) {
         return filters.stream()

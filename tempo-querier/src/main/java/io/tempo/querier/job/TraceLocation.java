@@ -9,4 +9,4 @@ import java.util.UUID;
  *
  * @param block the block, or the one that live data is going to be
  */
-public record TracePlace(TraceId id, UUID block) {}
+public record TraceLocation(TraceId id, UUID block) {}

@@ -42,7 +42,7 @@ import java.util.function.Predicate;
  * place in the queue and one time limit. Calls block, and fail as those of {@link QueryFrontend}
  * do. For one thread.
  */
-public final class PageQueries {
+public final class DiagnosisQueries {
 
     /** So few traces share no pages of their blocks, so small jobs read them side by side. */
     private static final int FEW_TRACES = 500;
@@ -56,14 +56,14 @@ public final class PageQueries {
 
     /** Makes an answer. It is called again if a block is deleted meanwhile. */
     @FunctionalInterface
-    public interface Page<T> {
-        T answer(PageQueries queries) throws InterruptedException;
+    public interface Answering<T> {
+        T answer(DiagnosisQueries queries) throws InterruptedException;
     }
 
     /** A trace, and the keys of the sources that have its fragments. */
     public record Located(TraceId id, List<Object> sources) {}
 
-    PageQueries(QuerySession session, TraceLookup lookup, SharedJoins joins) {
+    DiagnosisQueries(QuerySession session, TraceLookup lookup, SharedJoins joins) {
         this.session = session;
         this.lookup = lookup;
         this.joins = joins;
@@ -97,11 +97,11 @@ public final class PageQueries {
      * @param answers takes the answer of each job with its source, in the order of the sources
      */
     public void ask(
-            RowsQuery question,
+            RowsQuery query,
             List<SourceFragments> scopes,
             BiConsumer<SourceFragments, RowsResult> answers)
             throws InterruptedException {
-        RowsTask task = new RowsTask(question);
+        RowsTask task = new RowsTask(query);
         List<PlannedJob> jobs = new ArrayList<>();
         for (SourceFragments one : scopes) {
             String name =
