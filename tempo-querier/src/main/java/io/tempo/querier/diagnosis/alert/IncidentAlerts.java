@@ -116,8 +116,8 @@ public final class IncidentAlerts implements AutoCloseable {
                     Duration rest = interval.minus(lastRound);
                     return rest.compareTo(pause) > 0 ? rest : pause;
                 });
-        // Each poll wakes the sender. The sender's own interval renews the alerts when polls are
-        // slow.
+        // The poll of a tenant that has alerts wakes the sender. The sender's own interval renews
+        // the alerts when polls are slow or fail.
         sending.start(interval.plus(pause));
     }
 
@@ -139,7 +139,6 @@ public final class IncidentAlerts implements AutoCloseable {
             }
         }
         lastRound = Duration.ofNanos(System.nanoTime() - began);
-        sending.wake();
         if (firstProblem.isPresent()) {
             throw new IOException(firstProblem.get());
         }

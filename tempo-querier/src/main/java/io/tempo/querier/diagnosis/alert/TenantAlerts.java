@@ -1,7 +1,6 @@
 package io.tempo.querier.diagnosis.alert;
 
 import com.google.common.collect.Comparators;
-import com.google.common.collect.Range;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.diagnosis.alert.Poll.Observation;
@@ -48,12 +47,17 @@ final class TenantAlerts {
     static final Duration RENEWED_UNSEEN = Duration.ofHours(1);
 
     /**
-     * An alert is not sent while the time since a search last found its incident is in this range.
-     * Another server may have resolved it meanwhile, and sending it would make it fire again. The
-     * gap is too short for the alert to expire.
+     * An alert is sent only until this long after a search last found its incident, and then not
+     * until {@link #RENEWED_AFTER}. Another server may have resolved it meanwhile, and sending it
+     * would make it fire again.
      */
-    static final Range<Duration> STALE =
-            Range.closed(Duration.ofSeconds(45), Duration.ofSeconds(150));
+    private static final Duration FRESH_FOR = Duration.ofSeconds(45);
+
+    /**
+     * An alert whose incident no search has found for this long is sent again, to renew it. The
+     * pause since {@link #FRESH_FOR} is too short for the alert to expire.
+     */
+    private static final Duration RENEWED_AFTER = Duration.ofSeconds(150);
 
     /**
      * How long the message that resolves an alert is kept for retries while Alertmanager is
@@ -70,20 +74,34 @@ final class TenantAlerts {
     private final Map<Alert.Labels, Alert> ends = new LinkedHashMap<>();
 
     /**
-     * The firing alerts that Alertmanager has accepted since a search last found their incident.
-     */
-    private final Set<Alert.Labels> delivered = new HashSet<>();
-
-    /**
      * An alert whose incident has not been seen to end.
      *
      * @param since a search must begin by this time, so that it still sees the healthy time before
      *     the incident
      * @param seen when a poll last found the incident ongoing
      * @param lost whether a complete poll found neither the ongoing incident nor its end
+     * @param delivered whether Alertmanager has accepted the alert since {@code seen}
      */
     private record Firing(
-            Alert.Labels labels, Observation latest, Instant since, Instant seen, boolean lost) {
+            Alert.Labels labels,
+            Observation latest,
+            Instant since,
+            Instant seen,
+            boolean lost,
+            boolean delivered) {
+
+        Firing asLost() {
+            return new Firing(labels, latest, since, seen, true, delivered);
+        }
+
+        Firing asDelivered() {
+            return new Firing(labels, latest, since, seen, lost, true);
+        }
+
+        boolean isDue(Instant now) {
+            boolean isNews = !delivered && now.isBefore(seen.plus(FRESH_FOR));
+            return !lost && (isNews || now.isAfter(seen.plus(RENEWED_AFTER)));
+        }
 
         boolean isForgotten(Instant now) {
             return now.isAfter(seen.plus(lost ? LIFETIME : RENEWED_UNSEEN));
@@ -141,9 +159,9 @@ final class TenantAlerts {
         // the searched range, so do not extend the range to it.
         firing.put(
                 incident.cause(),
-                new Firing(labels, incident, incident.isFailing() ? now : since, now, false));
+                new Firing(
+                        labels, incident, incident.isFailing() ? now : since, now, false, false));
         ends.remove(labels);
-        delivered.remove(labels);
     }
 
     private void endOrLose(Firing alert, Poll poll) {
@@ -160,9 +178,7 @@ final class TenantAlerts {
             firing.remove(cause);
             ends.put(alert.labels(), new Alert(alert.labels(), end, end.start(), end.end()));
         } else {
-            firing.put(
-                    cause,
-                    new Firing(alert.labels(), alert.latest(), alert.since(), alert.seen(), true));
+            firing.put(cause, alert.asLost());
         }
     }
 
@@ -172,14 +188,10 @@ final class TenantAlerts {
      */
     synchronized List<Alert> due(Instant now) {
         firing.values().removeIf(one -> one.isForgotten(now));
-        delivered.removeIf(labels -> !firing.containsKey(labels.cause()));
         ends.values().removeIf(end -> now.isAfter(end.endsAt().plus(END_KEPT)));
         List<Alert> due = new ArrayList<>(ends.values());
         for (Firing one : firing.values()) {
-            Duration age = Duration.between(one.seen(), now);
-            boolean isNews =
-                    age.compareTo(STALE.lowerEndpoint()) < 0 && !delivered.contains(one.labels());
-            if (!one.lost() && (isNews || age.compareTo(STALE.upperEndpoint()) > 0)) {
+            if (one.isDue(now)) {
                 due.add(
                         new Alert(
                                 one.labels(),
@@ -196,7 +208,7 @@ final class TenantAlerts {
         ends.remove(alert.labels(), alert);
         Firing current = firing.get(alert.labels().cause());
         if (current != null && current.latest().equals(alert.latest())) {
-            delivered.add(alert.labels());
+            firing.put(alert.labels().cause(), current.asDelivered());
         }
     }
 
