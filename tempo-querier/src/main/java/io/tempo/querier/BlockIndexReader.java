@@ -14,6 +14,7 @@ import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.tasks.Warnings;
 
 import java.io.IOException;
@@ -70,9 +71,11 @@ final class BlockIndexReader {
             }
             return file.isEmpty() ? Optional.empty() : read.from(file.get());
         } catch (IOException e) {
-            file.ifPresent(damaged -> indexes.failed(damaged, e));
+            IOException failure = file.map(open -> indexes.failed(open, e)).orElse(e);
             file = Optional.empty();
-            if (!Thread.currentThread().isInterrupted()) {
+            // An index may be deleted or made again at any time, which needs no warning.
+            if (!(failure instanceof NoSuchObjectException)
+                    && !Thread.currentThread().isInterrupted()) {
                 WARNINGS.warn(
                         e.getClass(),
                         "Reading an index failed, will scan its block: {}",

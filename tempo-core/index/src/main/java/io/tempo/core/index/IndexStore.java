@@ -14,6 +14,7 @@ import io.tempo.core.index.file.IndexVersionException;
 import io.tempo.core.index.file.Weighed;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -249,10 +250,15 @@ public final class IndexStore {
                         size,
                         files.stream().map(file -> file.members().getFirst().block()).toList());
             } catch (DamagedIndexException e) {
-                if (!files.removeIf(file -> file.key().equals(e.key()))) {
-                    throw e;
+                IndexFile failed =
+                        files.stream()
+                                .filter(file -> file.key().equals(e.key()))
+                                .findFirst()
+                                .orElseThrow(() -> e);
+                files.remove(failed);
+                if (!isReplaced(failed)) {
+                    discard(e);
                 }
-                discard(e);
             }
         }
     }
@@ -297,7 +303,7 @@ public final class IndexStore {
     private void openForMerge(BlockMeta meta, Map<UUID, IndexFile> opened) throws IOException {
         String key = blockKey(meta.tenantId(), meta.blockId());
         try {
-            IndexFile file = IndexFile.open(key, objects.open(key), cache);
+            IndexFile file = open(key, objects.open(key));
             if (file.members().size() != 1 || file.memberOf(meta) < 0) {
                 throw new DamagedIndexException(key, "it was made from other data");
             }
@@ -543,24 +549,55 @@ public final class IndexStore {
                 entry.key(),
                 entry.size(),
                 IndexFile.class,
-                () -> IndexFile.open(entry.key(), objects.open(entry.key(), entry.size()), cache));
+                () -> open(entry.key(), objects.open(entry.key(), entry.size())));
+    }
+
+    /**
+     * Opens the file that has a key now. If it has been made again since the reader's size was
+     * noted, its head is elsewhere, which is no damage.
+     */
+    private IndexFile open(String key, RangeReader reader) throws IOException {
+        try {
+            return IndexFile.open(key, reader, cache);
+        } catch (DamagedIndexException e) {
+            RangeReader current = objects.open(key);
+            if (current.size() == reader.size()) {
+                throw e;
+            }
+            return open(key, current);
+        }
     }
 
     /**
      * Drops what is cached of a file that could not be read: it may have been made again. A damaged
      * one is deleted, so that the scheduler misses it at its next listing.
+     *
+     * @return the failure to report. It is a {@link NoSuchObjectException} if the file only seemed
+     *     damaged, because the pages of its successor were read
      */
-    public void failed(IndexFile file, IOException failure) {
+    public IOException failed(IndexFile file, IOException failure) {
         cache.forget(Set.of(file.key()));
         if (failure instanceof DamagedIndexException damage) {
             try {
-                // The pages of a file that was made again do not fit the head of its predecessor.
-                if (objects.stat(file.key()).size() == file.size()) {
-                    discard(damage);
+                if (isReplaced(file)) {
+                    return new NoSuchObjectException(file.key(), damage);
                 }
+                discard(damage);
             } catch (IOException e) {
                 warnings.warn(file.key(), "cannot delete {}: {}", file.key(), e.getMessage());
             }
+        }
+        return failure;
+    }
+
+    /** Whether an open file has been deleted since, or replaced by another intact one. */
+    private boolean isReplaced(IndexFile file) throws IOException {
+        try {
+            return !open(file.key(), objects.open(file.key(), file.size())).hasHeadOf(file);
+        } catch (NoSuchObjectException | IndexVersionException e) {
+            return true;
+        } catch (DamagedIndexException e) {
+            return false;
         }
     }
 }

@@ -13,6 +13,7 @@ import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.MemoryObjectStore;
@@ -22,6 +23,7 @@ import io.tempo.core.traceql.TraceQl;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -233,6 +235,45 @@ final class IndexStoreTest {
         IndexEntry day = day(members);
         assertThat(day.blocks()).containsExactly(members[0].blockId());
         assertThat(indexes.survey(TENANT).entries()).containsExactlyInAnyOrder(good, day);
+    }
+
+    @Test
+    void aReplacedIndexIsOpenedThoughTheCatalogHasItsOldSize() throws IOException {
+        IndexEntry index = index(block(1, 10));
+        for (long oldSize : List.of(index.size() - 100, index.size() + 100)) {
+            IndexEntry listed = new IndexEntry(index.key(), oldSize, index.blocks());
+
+            assertThat(matching(listed, "{ span.id = `1-7` }")).hasSize(1);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anIndexThatIsReplacedWhileItIsOpenIsNotDamaged(boolean hasSameSize) throws IOException {
+        BlockMeta meta = block(1, 10);
+        IndexEntry index = index(meta);
+        IndexFile file = indexes.open(index);
+        byte[] successor =
+                hasSameSize
+                        ? withFirstRollups(objects.get(index.key()))
+                        : objects.get(index(block(2, 500)).key());
+        objects.put(index.key(), successor);
+
+        IOException reported = indexes.failed(file, file.damaged("any", 0, "wrong checksum"));
+
+        assertThat(objects.get(index.key())).isEqualTo(successor);
+        assertThat(reported).isInstanceOf(NoSuchObjectException.class);
+    }
+
+    @Test
+    void anIndexThatIsCutWhileItIsOpenIsDeleted() throws IOException {
+        IndexEntry index = index(block(1, 10));
+        IndexFile file = indexes.open(index);
+        objects.put(index.key(), new byte[40]);
+        IOException damage = file.damaged("any", 0, "wrong checksum");
+
+        assertThat(indexes.failed(file, damage)).isSameAs(damage);
+        assertThat(indexes.survey(TENANT).entries()).isEmpty();
     }
 
     @Test

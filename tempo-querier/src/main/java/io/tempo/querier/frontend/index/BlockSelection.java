@@ -178,8 +178,7 @@ public final class BlockSelection {
                     try {
                         return read.apply(each, file);
                     } catch (IOException e) {
-                        indexes.failed(file, e);
-                        throw e;
+                        throw indexes.failed(file, e);
                     }
                 });
     }

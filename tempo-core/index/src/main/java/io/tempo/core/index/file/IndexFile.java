@@ -149,6 +149,11 @@ public final class IndexFile implements Weighed {
         return reader.size();
     }
 
+    /** Whether another file has the same head, which has the checksums of all pages. */
+    public boolean hasHeadOf(IndexFile other) {
+        return headChecksum == other.headChecksum;
+    }
+
     /** The blocks that the file was made from. Some may not be live any more. */
     public List<Member> members() {
         return head.members();
