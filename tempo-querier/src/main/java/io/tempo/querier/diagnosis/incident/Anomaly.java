@@ -78,14 +78,31 @@ record Anomaly(
      * their times are if requests are rare.
      */
     boolean coincidesWith(Anomaly other) {
-        int tolerance =
-                TOLERANCE
-                        + Math.min(2 * TOLERANCE, Math.min(to - from, other.to - other.from) / 10);
-        return overlaps(other)
-                && from - other.from <= tolerance + slack
-                && other.from - from <= tolerance + other.slack
+        int tolerance = toleranceWith(other);
+        return beginsWith(other)
                 && (!isOver || other.to - to <= 2 * tolerance + slack)
                 && (!other.isOver || to - other.to <= 2 * tolerance + other.slack);
+    }
+
+    private boolean beginsWith(Anomaly other) {
+        int tolerance = toleranceWith(other);
+        return overlaps(other)
+                && from - other.from <= tolerance + slack
+                && other.from - from <= tolerance + other.slack;
+    }
+
+    private int toleranceWith(Anomaly other) {
+        return TOLERANCE + Math.min(2 * TOLERANCE, Math.min(to - from, other.to - other.from) / 10);
+    }
+
+    /**
+     * Returns whether both anomalies are stops in the traffic of one service that began together.
+     */
+    boolean stoppedWith(Anomaly other) {
+        return kind == Kind.SILENCE
+                && other.kind == kind
+                && subject.service().equals(other.subject.service())
+                && beginsWith(other);
     }
 
     /**

@@ -54,7 +54,7 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     private String symptom() {
         SeriesKey cause = fault.cause(kind()).subject();
         if (!kind().isError()) {
-            return cause.kind() + fault.silentConsumer();
+            return kind() == Anomaly.Kind.SILENCE ? fault.silenceName() : cause.kind().toString();
         }
         // Leave the error out of the id if callers report it: each words an outage differently, and
         // any of them may have the most errors.

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
@@ -40,14 +41,18 @@ final class Fault {
 
     private final CallGraph graph;
 
+    /** The anomalies of all faults, and those that belong to none. */
+    private final List<Anomaly> detected;
+
     /**
      * The anomalies of this fault. The first is the worst, and decides which others belong to the
      * fault.
      */
     private final List<Anomaly> anomalies = new ArrayList<>();
 
-    private Fault(CallGraph graph, Anomaly first) {
+    private Fault(CallGraph graph, List<Anomaly> detected, Anomaly first) {
         this.graph = graph;
+        this.detected = detected;
         anomalies.add(first);
     }
 
@@ -67,7 +72,7 @@ final class Fault {
             if (known.isPresent()) {
                 known.get().anomalies.add(anomaly);
             } else if (anomaly.isHarmful()) {
-                faults.add(new Fault(graph, anomaly));
+                faults.add(new Fault(graph, anomalies, anomaly));
             }
         }
         return faults;
@@ -76,6 +81,10 @@ final class Fault {
     private boolean explains(Anomaly next) {
         Anomaly worst = worst();
         if (!worst.overlaps(next)) {
+            return false;
+        }
+        // A consumer that is still silent must not end with another one that has just resumed.
+        if (worst.stoppedWith(next) && worst.isOver() && !next.isOver()) {
             return false;
         }
         if (worst.kind() == Anomaly.Kind.BLACKOUT) {
@@ -280,6 +289,27 @@ final class Fault {
                         .orElse(all);
         double least = Math.min(causes.getFirst().harm(), LEADING_SHARE * causes.getFirst().harm());
         return causes.stream().filter(one -> one.harm() >= least).toList();
+    }
+
+    /**
+     * Returns the name that tells this stop in traffic from others of the same service. If several
+     * consumers stop together, the name is that of the busiest, and stays with the one that is
+     * silent for longest. So the incident keeps its id when the others resume.
+     */
+    String silenceName() {
+        Anomaly cause = cause(Anomaly.Kind.SILENCE);
+        List<Anomaly> together = detected.stream().filter(cause::stoppedWith).toList();
+        boolean isOutlasted =
+                cause.isOver()
+                        && together.stream()
+                                .filter(one -> one.isHarmful() && !anomalies.contains(one))
+                                .anyMatch(one -> !one.isOver() || one.to() > cause.to());
+        Function<Anomaly, String> name = one -> one.subject().kind() + one.subject().route();
+        Comparator<Anomaly> byUsualRate =
+                Comparator.comparingDouble(one -> one.before().some().requests());
+        return isOutlasted
+                ? "resumed " + name.apply(cause)
+                : name.apply(Collections.max(together, byUsualRate.thenComparing(name)));
     }
 
     /**

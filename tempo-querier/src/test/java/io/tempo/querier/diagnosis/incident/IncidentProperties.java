@@ -200,9 +200,45 @@ class IncidentProperties {
                 .containsExactly(
                         "worker has taken no messages in mails process",
                         "worker has taken no messages in bills process");
-        assertThat(found)
-                .extracting(one -> IncidentId.parse(one.id()).orElseThrow().cause())
-                .doesNotHaveDuplicates();
+        assertThat(found).extracting(IncidentProperties::causeOf).doesNotHaveDuplicates();
+    }
+
+    @Example
+    void aSilenceKeepsItsIdWhenAnotherConsumerResumes() throws Exception {
+        for (String resuming : List.of("mails process", "bills process")) {
+            String cause = causeOf(Iterables.getOnlyElement(silentQueues(resuming, 0)));
+            for (int minutesSince : new int[] {1, 10}) {
+                List<Incident> found = silentQueues(resuming, minutesSince);
+
+                assertThat(found)
+                        .filteredOn(incident -> incident.time().ongoing())
+                        .extracting(IncidentProperties::causeOf)
+                        .as("%s resumed %d minutes ago", resuming, minutesSince)
+                        .containsExactly(cause);
+                assertThat(found).extracting(Incident::id).doesNotHaveDuplicates();
+            }
+        }
+    }
+
+    /** Two consumers stop together, and one resumes after six minutes, some minutes ago. */
+    private static List<Incident> silentQueues(String resuming, int minutesSince) throws Exception {
+        SpanSource source = new SpanSource();
+        int minutes = 16 + minutesSince;
+        long start = SpanSource.PRESENT - 60L * minutes;
+        for (int minute = 0; minute < minutes; minute++) {
+            source.add(start + 60L * minute, 30, server("web", 5));
+            for (String queue : List.of("mails process", "bills process")) {
+                if (minute < 10 || (minute >= 16 && queue.equals(resuming))) {
+                    int messages = queue.startsWith("mails") ? 90 : 30;
+                    source.add(start + 60L * minute, messages, consumer(queue));
+                }
+            }
+        }
+        return find(source, "", start, SpanSource.PRESENT);
+    }
+
+    private static String causeOf(Incident incident) {
+        return IncidentId.parse(incident.id()).orElseThrow().cause();
     }
 
     private static Call consumer(String name) {
