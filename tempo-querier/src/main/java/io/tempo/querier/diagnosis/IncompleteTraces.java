@@ -37,11 +37,11 @@ public final class IncompleteTraces {
     }
 
     /**
-     * Returns whether failed calls without a callee span probably only passed on the error of a
-     * callee whose span is missing. That requires other traces to show the same call passing errors
-     * on, {@code passedOn} times. If such calls also fail in complete-looking traces that are over
-     * 30 seconds old, more often than a loss of 5% of the spans explains, the error is the call's
-     * own.
+     * Decides who is to blame for failed calls whose callee has no span: the call itself, or a
+     * callee whose span is missing. Returns true for the callee. That requires other traces in
+     * which the same call passed on an error of its callee; {@code passedOn} is their number. Also,
+     * the missing spans must be recent enough to be still on their way, or so few that a loss of 5%
+     * of all spans explains them.
      */
     public boolean isPassedOn(ErrorTally withoutCallee, double passedOn) {
         return passedOn > 0
@@ -65,9 +65,10 @@ public final class IncompleteTraces {
     }
 
     /**
-     * Returns the traces that are old enough for their calls to be compared. If a recent trace
-     * lacks a parent span, others of that age probably lack a callee span, which cannot be seen. So
-     * all traces from that one on are left out, unless they are the majority.
+     * Leaves out the newest traces if their spans are evidently still arriving, since a missing
+     * span would look like a change in behaviour. A missing parent span can be detected, but a
+     * missing child cannot. So once a recent trace lacks a parent, all traces that ended with it or
+     * later are left out, unless they are the majority.
      */
     public List<WeightedTrace> settled(List<WeightedTrace> traces) {
         long firstFragment =

@@ -6,12 +6,13 @@ import io.tempo.querier.diagnosis.count.ListMatchingTraces;
 import java.util.function.UnaryOperator;
 
 /**
- * What a span does, without the details that vary between requests.
+ * What a span does, without the details that vary between requests, such as "GET /users/{id}" in
+ * the service "web".
  *
  * @param service the full name of the service
  * @param peer what the span calls: a service if {@code isEdge}, and otherwise a host or ""
- * @param isEdge whether the peer has spans of its own, so that this span's self time is spent
- *     between the two services
+ * @param isEdge whether the span calls a service that sends spans too. The time that the callee's
+ *     spans do not cover was then spent between the two services, as in the network
  */
 public record Operation(String service, String name, String peer, boolean isEdge) {
 

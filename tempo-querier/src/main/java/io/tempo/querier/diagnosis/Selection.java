@@ -65,9 +65,10 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /**
-     * Returns a query for the spans in the selected traces that pass a filter, followed by more
-     * pipeline stages. TraceQL allows no stage after an operator between pipelines. So if this
-     * selection's query has stages of its own, its spans stay in the result.
+     * Returns a query that finds the spans that pass {@code filter} anywhere in the selected
+     * traces, and then applies more pipeline stages to them. If this selection's query has stages
+     * of its own, TraceQL's grammar cannot express that exactly. The result then also has the spans
+     * that this selection's query matches.
      *
      * @param stages "", or stages that each begin with {@code |}
      * @throws TraceQlException if this selection's query cannot be combined with another
@@ -174,16 +175,18 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /**
-     * Returns whether the query can be tested on each block by itself: it matches a trace that is
-     * stored in several blocks exactly if it matches the trace's spans in one of them.
+     * Returns whether the query can be tested on each block by itself, even for a trace that is
+     * stored in several. This holds for {@code {a}}, which needs one matching span anywhere. It
+     * does not hold for {@code {a} >> {b}}, whose two spans may lie in different blocks.
      */
     public boolean isDecidedByFragments() {
         return SpanRelations.isDecidedByFragments(TraceQl.parseAndValidate(query));
     }
 
     /**
-     * Returns one or more simpler queries that can be tested on each block by itself. For every
-     * trace that this selection's query matches, each of them matches in some block.
+     * Returns simpler queries that can be tested on each block by itself, to narrow down the traces
+     * that may match. For {@code {a} >> {b}}, these are {@code {a}} and {@code {b}}: a matching
+     * trace must pass each of them in some block.
      */
     public List<String> ofFragments() {
         List<Pipeline> filters = SpanRelations.fragmentFilters(TraceQl.parseAndValidate(query));
@@ -191,8 +194,8 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     }
 
     /**
-     * Returns a condition for skipping blocks: every trace that the query matches has spans in a
-     * block that meets it.
+     * Returns a condition that indexes can test, so that blocks can be skipped. Every trace that
+     * the query matches has spans in at least one block that meets the condition.
      */
     public Condition ofSomeFragment() {
         String filter = isDecidedByFragments() ? query : ofFragments().getFirst();

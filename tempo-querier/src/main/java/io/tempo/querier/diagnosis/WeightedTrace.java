@@ -9,12 +9,12 @@ import io.tempo.core.tempopb.TraceCall;
 import java.util.List;
 
 /**
- * A sampled trace with its weight.
+ * A trace that was drawn as part of a sample, with the number of requests that it stands for.
  *
- * @param weight how many requests the trace represents, including stored ones that were not drawn
- *     and ones that sampling dropped before storage
- * @param key the hash of the trace's id and tenant, which identifies it in a {@code RowsQuery}
- * @param sources the keys of the sources (blocks, segments or partitions) that hold its spans
+ * @param weight how many requests the trace represents. These include stored traces that were not
+ *     drawn, and traces that an SDK or a collector dropped by sampling
+ * @param key a hash of the trace's id and tenant, by which later queries find the trace again
+ * @param sources the keys of the blocks, or of the recent data, that hold its spans
  */
 public record WeightedTrace(TraceMatch trace, double weight, long key, List<Object> sources) {
     /** Returns the trace id. */

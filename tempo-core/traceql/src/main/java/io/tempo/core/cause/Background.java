@@ -17,10 +17,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Recognizes background traces, which are not requests because nobody asked for them. Such a trace
- * is a lone call or connection, as when a worker polls its queue or a pool reconnects. A call from
- * a browser or a phone is a request, even if no server answers it. Allocates nothing for a span.
- * Not thread-safe.
+ * Recognizes background traces, which are not counted as requests because nobody asked for them.
+ * Such a trace is a lone call or connection, as when a worker polls its queue or a pool reconnects.
+ * A call from a browser or a phone is a request, even if no server answers it. Testing a span
+ * allocates no memory. Not thread-safe.
  */
 public final class Background {
 
@@ -75,9 +75,9 @@ public final class Background {
     }
 
     /**
-     * Whether a trace, by its position in the table, is a background trace: it has a root, and only
-     * calls and connections of one process that is no browser or phone. There may be several such
-     * spans, since one library often wraps another.
+     * Returns whether the trace at the given position in the table is a background trace. It must
+     * have a root, and consist only of calls and connections of one process that is not a browser
+     * or a phone. There may be several such spans, since one library often wraps another.
      */
     public boolean isTrace(int trace) {
         int first = -1;

@@ -29,8 +29,8 @@ import java.util.regex.Pattern;
 final class Cause {
 
     /**
-     * Matches the names of spans that stream a response. Such a response sends its status before
-     * its errors occur.
+     * Matches the names of spans that stream a response. A streamed response sends its status
+     * first, so a status of success says nothing about errors that occur later.
      */
     private static final Pattern STREAM = Pattern.compile("(?<![a-zA-Z])stream|Stream");
 
@@ -94,30 +94,35 @@ final class Cause {
                 : outcome;
     }
 
-    /** The outcome that the trace has if it is a request, and not {@link Background}. */
+    /**
+     * Returns the outcome without asking whether the trace is {@link Background} work, such as a
+     * worker's poll. A failed poll is {@link Outcome#FAILED} here, while {@link #outcome()} gives
+     * {@link Outcome#BACKGROUND}.
+     */
     Outcome outcomeAsRequest() {
         return outcome;
     }
 
     /**
-     * Whether the error that failed the request reached the top of the trace, a consumer span, or
-     * neither.
+     * Returns how far up the trace the error that failed the request was passed: to the topmost
+     * span, to the consumer of a message, or to neither.
      */
     Verdict.Reach reach() {
         return reach;
     }
 
     /**
-     * The span in which the decisive error began; {@link SpanTree#NONE} unless the request failed,
-     * was refused or was cancelled.
+     * Returns the span in which the error that ended the request began; {@link SpanTree#NONE}
+     * unless the request failed, was refused or was cancelled.
      */
     int span() {
         return cause;
     }
 
     /**
-     * All spans in which an error began, rather than being passed on from a child. Apart from the
-     * cause, they come earliest first, followed by the exceptions from log records.
+     * Returns all spans in which an error began, rather than being passed on from a child. The
+     * spans are ordered by their start, and exceptions from log records follow them. Only the
+     * {@linkplain #span cause} of the request's failure may be out of this order.
      */
     Set<Integer> origins() {
         return origins;
@@ -176,10 +181,10 @@ final class Cause {
     }
 
     /**
-     * Sets the request's outcome for a failure below a span that answered with success. A
-     * successful response proves that a failed call was handled. It proves nothing if the error
-     * also left an operation of the service itself, or if errors travel in the response's body, as
-     * in GraphQL.
+     * Decides the request's outcome when a span ({@code responder}) answered with success although
+     * something below it failed. If the failure was a call to another process, the success shows
+     * that the service handled it. If the service's own code failed, or the protocol reports errors
+     * in the body of a successful response as GraphQL does, the request may still have failed.
      */
     private void judgeSuccess(int responder, Failure failure) {
         Failure top = failure;
@@ -190,8 +195,8 @@ final class Cause {
         }
         int span = top.span();
         if (tree.isOutgoing(span) || isConsumer(span)) {
-            // Nobody waited for a call that ran mostly after the response, so the response says
-            // nothing about it.
+            // If the failed call ran mostly after the response was sent, the response cannot show
+            // that its error was handled.
             if (tree.end(span) - tree.end(responder)
                     > Math.max(ROUNDING_NANOS, tree.duration(span) / 2)) {
                 outcome = Outcome.UNDECIDED;
@@ -213,14 +218,14 @@ final class Cause {
     }
 
     /**
-     * Sets the request's outcome from the errors of consumers, and of work that began after the
-     * root ended. The root's response says nothing about either.
+     * Decides the request's outcome from errors that the root span cannot know of: those of message
+     * consumers, and those of work that began after the root ended.
      */
     private void judgeLaterWork() {
         int root = tree.roots()[0];
         for (int parent : tree.spans()) {
-            // The consumer went on after an error, but its later call may only have recorded the
-            // failure.
+            // This consumer made another call after an error. That call may be a recovery, or may
+            // only have recorded the failure, so the outcome is unknown.
             if (cause == NONE
                     && tree.is(parent, SpanKind.CONSUMER)
                     && propagation.passedOver(parent)
@@ -250,8 +255,9 @@ final class Cause {
     }
 
     /**
-     * Whether a span processes a message. Some workers do not set the kind of their spans, so a new
-     * message id or a producer of another service as parent counts too.
+     * Returns whether a span processes a message from a queue. Some workers do not set the kind of
+     * their spans. So a span also counts if it has a message id that its parent lacks, or if its
+     * parent is a producer span of another service.
      */
     private boolean isConsumer(int span) {
         int parent = tree.parent(span);
@@ -271,7 +277,8 @@ final class Cause {
         int span = entry.span();
         boolean admitted = tree.hasFailed(span);
         boolean refused = entry.error().isRefusal();
-        // A span that ended before its call, as a click does, cannot have handled the error.
+        // A span cannot have handled an error if it ended before the call that failed. The span of
+        // a click in a browser is an example.
         boolean mayHaveHandled =
                 !admitted && tree.end(span) >= tree.end(entry.suspects().getFirst().span());
         if ((!admitted && (tree.is(span, SpanKind.SERVER) || (refused && mayHaveHandled)))
@@ -293,10 +300,10 @@ final class Cause {
     }
 
     /**
-     * Whether the only evidence for a failure, down to the span in which it began, is events of
-     * spans without an error status. By OpenTelemetry's specification such a span has no error, and
-     * its events may be about something that it recovered from. An event such as "job failed" does
-     * not count as weak evidence, because some workers report a failure only in this way.
+     * Returns whether a failure is shown only by events, such as a recorded exception, while no
+     * span from {@code entry} down to where it began has an error status. That is weak evidence,
+     * since a span may record an exception from which it recovered. An event such as "job failed"
+     * is strong evidence, because some workers report a failure only in this way.
      */
     private boolean restsOnEvents(Failure entry) {
         for (Failure step = entry; ; step = step.suspects().getFirst()) {
@@ -320,9 +327,10 @@ final class Cause {
     }
 
     /**
-     * Classifies the unhandled failures of the siblings of the spans that lead to the cause. One
-     * that was cancelled, or repeats its sibling's error, is a consequence and is removed from
-     * {@link #origins}. Any other is marked as a possible cause.
+     * Examines the other calls that failed alongside the one that is blamed, at each level from
+     * {@code entry} down to the cause. A call that was cancelled, or that repeats the blamed call's
+     * error, is only a consequence, and is removed from {@link #origins}. Any other is marked as a
+     * possible cause too.
      */
     private void judgeOtherSuspects(Failure entry) {
         for (Failure step = entry; !step.suspects().isEmpty(); step = step.suspects().getFirst()) {
@@ -374,8 +382,9 @@ final class Cause {
     }
 
     /**
-     * Whether a root server span has a server span as its direct child. Java's agent can lose the
-     * client span of a cancelled call, which leaves the callee's span without its parent.
+     * Returns whether a root server span has another server span as its direct child, with no
+     * client span between them. OpenTelemetry's Java agent can lose the client span of a cancelled
+     * call. The callee's span then has no parent, and is attached to the root.
      */
     private boolean lacksClientSpan(int caller) {
         return tree.parent(caller) == NONE

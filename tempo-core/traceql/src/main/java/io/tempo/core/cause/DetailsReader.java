@@ -44,8 +44,8 @@ public final class DetailsReader {
     private final SpanTexts texts;
 
     /**
-     * Turns a service's {@code namespace/name} into the name that is returned. Clients get the
-     * namespace only if two services of the current trace share a name.
+     * Shortens a service's full name, {@code namespace/name}, for the response. The namespace is
+     * kept only if two services of the current trace have the same name.
      */
     private UnaryOperator<String> shown = UnaryOperator.identity();
 
@@ -205,8 +205,9 @@ public final class DetailsReader {
             request.setStartTimeUnixNano(tree.start(top)).setDurationNanos(tree.duration(top));
         }
         request.setIncomplete(hint != DetailsHint.CAUSE && !tree.isComplete());
-        // Sampling thresholds belong to spans, and a trace shows an error if any failed span was
-        // kept. So the failed span with the lowest adjusted count decides.
+        // Find how many requests this trace stands for. Its spans may have been sampled at
+        // different rates, and an error is seen if any failed span was kept. So use the failed span
+        // with the highest sampling rate, which has the lowest weight.
         double count =
                 Arrays.stream(tree.spans())
                         .filter(span -> hint == DetailsHint.ERRORS && tree.hasFailed(span))

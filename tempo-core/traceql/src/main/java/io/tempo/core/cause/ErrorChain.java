@@ -56,9 +56,10 @@ final class ErrorChain {
     }
 
     /**
-     * Finds a reason for an error that has only a code: the nearest message above it in the same
-     * service. The message of a programming error, such as a {@code NullPointerException}, is
-     * skipped unless it repeats the code, because it describes another problem.
+     * Finds an explanation for an error that has a code but no text, such as a call that got HTTP
+     * 404. It is the message of the nearest failed ancestor in the same service, such as "no such
+     * user". The message of a programming error, such as a {@code NullPointerException}, describes
+     * another problem, so it is skipped unless it repeats the code.
      */
     static Optional<String> reasonFor(SpanError bare, List<SpanError> above, SpanTexts texts) {
         return above.stream()

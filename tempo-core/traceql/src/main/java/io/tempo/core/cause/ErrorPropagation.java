@@ -20,23 +20,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Follows the errors of a trace upwards: decides for each span whether it passes on the error of a
- * child.
+ * Follows the errors of a trace upwards, and decides for each span whether it passes on the error
+ * of a child or has handled it. For example, if a query fails and its service then answers with
+ * HTTP 500, the server span passes on the query's error.
  *
- * <p>A span <em>admits</em> a failure by its outcome. Frameworks also put spans around code that
- * catches or returns an error; these admit none, and are looked through. The error of a child was
- * handled if the same call succeeded later, or if the span
+ * <p>A span that reports neither success nor failure, as those of frameworks often do, is taken to
+ * pass on the error below it. A span has handled the error of a child if the same call succeeded
+ * later, or if the span
  *
  * <ul>
  *   <li>reports success;
  *   <li>has an exception of its own, and began other work after the child; or
- *   <li>went on to a call that succeeded, and admits no failure or has a message of its own; after
- *       a refusal, any further call is enough.
+ *   <li>went on to a call that succeeded, and has not failed or has a message of its own. If the
+ *       child was refused, as with HTTP 4xx, any further call is enough.
  * </ul>
  *
- * <p>That a span went on after an error is no recovery if a span above it then fails without a
- * reason of its own. A span that has a reason of its own passes on only an error that {@linkplain
- * #fits fits} it.
+ * <p>Going on after an error does not count as handling it if a span further up then fails without
+ * giving a reason. A span that does give a reason passes on a child's error only if that error
+ * {@linkplain #fits can explain} the reason.
  */
 final class ErrorPropagation {
 
@@ -66,25 +67,29 @@ final class ErrorPropagation {
     private final Map<Integer, Failure> failures = new HashMap<>();
 
     /**
-     * Maps a span that reports neither success nor failure to the last error below it after which
-     * it continued its work.
+     * For each span that reports neither success nor failure but went on working after an error
+     * below it, the last such error. If a span further up fails without giving a reason, this error
+     * gets the blame.
      */
     private final Map<Integer, Failure> passedOver = new HashMap<>();
 
     /**
-     * The spans in which an error began that does not {@linkplain #fits match} the error of a span
-     * above them, but may still have caused it.
+     * The spans whose error might have made an ancestor fail, although it is not blamed because it
+     * does not {@linkplain #fits explain} the ancestor's own error text.
      */
     private final Set<Integer> doubtful = new HashSet<>();
 
-    /** The spans that call another process, or have such a span below them. */
+    /**
+     * The spans that call another process, and their ancestors. A call that only cleans up, such as
+     * a rollback, does not count.
+     */
     private final Set<Integer> calling = new HashSet<>();
 
     /** The last successful consumer of each message; null until it is needed. */
     private Map<Call, Integer> attempts;
 
     /**
-     * An error as it leaves a span towards its parent.
+     * An error that a span passes on to its parent.
      *
      * @param error the error of the nearest failed span, from this span down
      * @param origin the error of the span in which the failure began
@@ -255,11 +260,14 @@ final class ErrorPropagation {
     }
 
     /**
-     * Whether the error of a child can explain a span's own error text. Exceptions often wrap
-     * others in new words, so a different text is accepted by default. A "not found" is not, since
-     * callers expect it. If a parallel call succeeded, the error is also rejected if it is a
-     * refusal such as HTTP 4xx, if the span's own error is a bug, or if the span went on waiting
-     * for the parallel call.
+     * Returns whether a child's error can be the reason for its parent's error, {@code own}, which
+     * has a text of its own. Exceptions often wrap others in new words, so different texts are no
+     * objection. A child's "not found" is rejected, since callers expect it.
+     *
+     * <p>If a call in parallel to the child succeeded, that call's result may have caused the
+     * parent's error instead. The child is then rejected if it was refused, as with HTTP 4xx, if
+     * the parent's error is a programming error, or if the parent kept waiting for the parallel
+     * call after the child failed.
      */
     private boolean fits(Failure child, SpanError own) {
         if (repeats(own, child) || (own.isTimeout() && !child.error().isRefusal())) {
@@ -282,8 +290,9 @@ final class ErrorPropagation {
     }
 
     /**
-     * The latest end, up to {@code until}, of the successful calls that ran in parallel to a call;
-     * {@link Long#MIN_VALUE} if there are none, or too many siblings to examine.
+     * Returns when the last successful call that ran in parallel to {@code call} ended, ignoring
+     * those that ended after {@code until}. Returns {@link Long#MIN_VALUE} if there is none, or if
+     * there are too many siblings to examine.
      */
     private long endOfSuccessBeside(int call, long until) {
         int[] siblings = tree.children(tree.parent(call));
@@ -318,8 +327,9 @@ final class ErrorPropagation {
     }
 
     /**
-     * Whether an error has a message that says something of its own. In a span with an HTTP status,
-     * the message is mostly the status's reason phrase.
+     * Returns whether an error has a message that explains it. The message of a span with an HTTP
+     * status does not count, because it mostly just names the status, as in "Internal Server
+     * Error".
      */
     private boolean hasOwnMessage(SpanError error) {
         return error.hasText() && texts.httpStatus(error.span()) == 0;
@@ -334,7 +344,8 @@ final class ErrorPropagation {
         }
         int parent = tree.parent(span);
         if (tree.is(span, SpanKind.SERVER) && parent != NONE) {
-            // Some tracers give a server's span no status, so its caller decides.
+            // Some tracers give a server span no status. Assume that it succeeded, unless its
+            // caller's span failed without a reason of its own.
             SpanError ofCaller = SpanError.of(tree, texts, parent);
             return !tree.hasFailed(parent)
                     || !tree.is(parent, SpanKind.CLIENT)
@@ -405,8 +416,9 @@ final class ErrorPropagation {
     }
 
     /**
-     * Whether a span only sends its parent's error response. Python's ASGI has such a span, which
-     * repeats the HTTP status of its parent.
+     * Returns whether a span only sends its parent's error response, and so is not the source of
+     * the error. The instrumentation of Python's ASGI servers creates such a span, which repeats
+     * the HTTP status of its parent.
      */
     private boolean onlySendsResponse(SpanError error) {
         int span = error.span();
@@ -421,10 +433,11 @@ final class ErrorPropagation {
     }
 
     /**
-     * The failures among sibling spans, without those whose call was retried with success. The most
-     * likely cause comes first: cancellations rank last, refusals before them, then spans that pass
-     * an error on without reporting it, and ties go to the one that ended last. If a parallel
-     * failure {@linkplain #broughtDown explains} the first, it comes first instead.
+     * Returns the failures among sibling spans, except calls that were retried with success. The
+     * most likely cause of the parent's failure comes first. From most to least likely, these are:
+     * spans that report an error, spans that only have an error below them, refusals such as HTTP
+     * 4xx, and cancellations. Among equals, the one that ended last comes first. A parallel call
+     * that {@linkplain #broughtDown made the first fail} is moved ahead of it.
      */
     List<Failure> notRetried(int[] siblings) {
         List<Failure> failed = new ArrayList<>();
@@ -485,8 +498,9 @@ final class ErrorPropagation {
     }
 
     /**
-     * Identifies the message that a span processes. Consumers that name no message are taken to
-     * share their producer's message, except in a batch, where each has its own.
+     * Returns a text that is equal for spans that process the same message, so that a retry can be
+     * recognized. Consumers that do not identify their message get "", and so count as attempts at
+     * one message. In a batch, each such consumer gets a text of its own instead.
      */
     private String messageOf(int span) {
         String id = texts.messageId(span);

@@ -32,8 +32,8 @@ public enum Outcome {
     }
 
     /**
-     * Reads a {@link #word}. Queriers of earlier releases send no word, so the outcome then follows
-     * from the errors that they send.
+     * Parses the text that {@link #word} returns. Queriers of earlier releases send no such text,
+     * so the outcome is then inferred from whether they sent a cause of failure or other errors.
      */
     static Outcome of(String word, boolean hasCause, boolean hasOtherErrors) {
         if (word.isEmpty()) {

@@ -15,8 +15,10 @@ final class RequestName {
     private RequestName() {}
 
     /**
-     * If the root is named only by its HTTP method, follows its only working child down to the
-     * first server or GraphQL span with a better name; {@link SpanTree#NONE} if there is none.
+     * Finds the span that best names a request whose root span is called only "GET" or "POST". It
+     * descends from the root as long as only one child does any work, and returns the first server
+     * or GraphQL span with a better name, such as "GET /cart"; {@link SpanTree#NONE} if there is
+     * none.
      */
     static int spanBelowRoot(SpanTree tree, SpanTexts texts) {
         int span = tree.roots()[0];

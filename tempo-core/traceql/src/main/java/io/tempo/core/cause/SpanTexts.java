@@ -99,8 +99,9 @@ final class SpanTexts {
     private List<String> markKeys;
 
     /**
-     * For each list of spellings of an attribute key, those that the table has. Most are absent,
-     * and asking the table again for each span would be slow.
+     * Caches which of several alternative attribute keys, such as {@code http.status_code} and
+     * {@code http.response.status_code}, the table has. Most are absent, and asking the table again
+     * for each span would be slow.
      */
     private final Map<List<String>, List<String>> presentKeys = new HashMap<>();
 
@@ -245,8 +246,9 @@ final class SpanTexts {
     }
 
     /**
-     * A text that tells a message without an id from the others of its batch, made of attributes
-     * and the span's first link; "" if the span has neither.
+     * Returns a substitute for a missing message id, by which the messages of one batch can be told
+     * apart. It is made of the span's attributes that may identify a message, and of its first
+     * link; "" if the span has neither.
      */
     String messageMark(int span) {
         if (markKeys == null) {
@@ -276,7 +278,11 @@ final class SpanTexts {
         return background.isTrace(trace);
     }
 
-    /** Whether a span has a response code, other than those that are set when a caller gives up. */
+    /**
+     * Returns whether a span has an HTTP or gRPC status that shows that a response arrived. gRPC's
+     * {@code CANCELLED} and {@code DEADLINE_EXCEEDED} do not count, because a caller that gives up
+     * sets them itself.
+     */
     boolean hasResponse(int span) {
         String grpc = grpcStatus(span);
         return grpc.isEmpty()
@@ -362,8 +368,8 @@ final class SpanTexts {
     }
 
     /**
-     * The reason that an event gives outside of any convention, in an attribute such as {@code
-     * reason} or {@code job.error}.
+     * Returns the error text of an event from an attribute that no semantic convention defines,
+     * such as {@code reason} or {@code job.error}; {@link Value#ABSENT} if there is none.
      */
     Value reasonOf(int event) {
         if (reasonKeys == null) {

@@ -22,13 +22,14 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * The spans of one trace of a table as a tree. Spans are named by their rows in the table, and
- * listed by start, then by id. A span whose parent is missing becomes a child of the root, or a
- * root if the trace has none. Of a span that was also sent while it ran, only the last report
- * counts.
+ * Arranges the spans of one trace as a tree. A span is identified by its row in the table. Lists of
+ * spans are sorted by start time, then by span id. A span whose parent is missing becomes a child
+ * of the root, or a root if the trace has none. Some SDKs export a span several times while it
+ * runs; only its last version is kept.
  *
- * <p>The spans that carry {@link LoggedExceptions} are not in the tree, but {@linkplain #loggedIn
- * belong} to its spans. One whose parent is missing belongs to none.
+ * <p>Exceptions from log records are stored as rows of the table too ({@link LoggedExceptions}).
+ * They are not nodes of the tree; {@link #loggedIn} returns those of a span. An exception whose
+ * span is missing is ignored.
  */
 final class SpanTree {
 
@@ -160,9 +161,10 @@ final class SpanTree {
     }
 
     /**
-     * The span that a logged exception belongs to. Handlers often catch an exception, log it and
-     * send an error response, so that their own span reports nothing. The exception then explains
-     * the nearest failed span above them.
+     * Returns the span to which an exception from a log record is attributed. This is normally the
+     * span in which it was logged. But a handler often catches an exception, logs it and sends an
+     * error response, so that only a span above the handler fails. The exception is then attributed
+     * to that failed span.
      */
     private int ownerOf(int exception) {
         int span = parent(exception);
@@ -178,7 +180,10 @@ final class SpanTree {
         return hasFailed(span) ? span : parent(exception);
     }
 
-    /** Whether a row carries a logged exception, and so is no span of the tree. */
+    /**
+     * Returns whether a row of the table holds an exception from a log record, rather than a real
+     * span.
+     */
     boolean isLogged(int row) {
         return isLogged.test(row);
     }

@@ -11,16 +11,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The details that the hint {@link DetailsHint} adds to a trace in a search's answer.
+ * The outcome and the errors of a trace. A search returns them with each trace if its query has the
+ * hint {@code with (details=true)}; see {@link DetailsHint}.
  *
- * @param request what describes the request beyond the service and the name of its root
- * @param cause why the request failed or was refused, by the rule of {@link Cause}
+ * @param request further facts about the request, such as a better name than that of its root span
+ * @param cause the error that made the request fail or be refused, as {@link Cause} finds it
  * @param otherErrors up to 10 other errors (50 for {@link DetailsHint#ERRORS}), each at the span in
  *     which it began; equal errors are listed once
  * @param otherErrorCount the number of all other errors
- * @param rootStatusCode the HTTP status of the root, or else of the top span; 0 if it has none
- * @param calls the {@link FailedOperations} for {@link DetailsHint#ERRORS}, or the call tree of a
- *     trace that the diagnosis has sampled
+ * @param rootStatusCode the HTTP status of the root, or else of the topmost span; 0 if it has none
+ * @param calls for {@link DetailsHint#ERRORS}, the failed spans counted by operation; for a trace
+ *     that the diagnosis has sampled, its call tree
  */
 public record TraceDetails(
         Outcome outcome,
@@ -98,8 +99,9 @@ public record TraceDetails(
     }
 
     /**
-     * Chooses between the results for two parts of one trace that lie in different blocks: this
-     * one, unless the other has more to say, such as the cause of a failure.
+     * Chooses between two sets of details for one trace, each computed from the spans in a
+     * different block. Returns this one, unless the other says more, for example by naming the
+     * cause of a failure.
      */
     public TraceDetails or(TraceDetails other) {
         boolean saysLittle =

@@ -6,14 +6,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What became of the errors below a root, or below the spans that share one missing parent. If a
- * trace is stored in several blocks, each block can have several verdicts for it, which a query
- * then combines. Spans are named by their position within their trace.
+ * The analysis of the errors in one subtree of a trace: where they began, and whether they failed
+ * the request. The subtree is that of the root, or that of the spans whose common parent is in
+ * another block. So a trace that is stored in several blocks has several verdicts, which a query
+ * combines. Spans are identified by their position within their trace.
  *
- * @param tops the root, or the spans whose parent is missing
- * @param outcome the outcome if these spans were a whole request
- * @param reach how far the error of the cause went
- * @param origins the spans in which errors began; the cause is the first, if there is one
+ * @param tops the topmost spans of the subtree
+ * @param outcome the outcome that the request would have if it had no other spans
+ * @param reach how far up the error that caused the failure was passed
+ * @param origins the errors, at the spans in which they began; the cause of the failure comes first
  */
 public record Verdict(List<Integer> tops, Outcome outcome, Reach reach, List<Origin> origins) {
     /**
@@ -65,11 +66,11 @@ public record Verdict(List<Integer> tops, Outcome outcome, Reach reach, List<Ori
     }
 
     /**
-     * An error, at the span in which it began.
+     * An error, with the span in which it began.
      *
-     * @param type the error without what differs between its occurrences: it has no span id or
-     *     times, and placeholders for the ids and numbers in its message. Its chain lists the calls
-     *     that passed it on
+     * @param type what all occurrences of this error have in common. It has no span id or times,
+     *     and its message has placeholders for ids and numbers. Its {@code chain} lists the calls
+     *     that passed the error on
      * @param message the message as it was sent
      */
     public record Origin(int span, TraceCause type, String message, Set<Trait> traits) {}

@@ -26,9 +26,9 @@ public final class CountCells {
     private int size;
 
     /**
-     * Maps the hash of a time step and duration bin to the index in {@link #entries} that last
-     * counted them, so that a count can be added in place. Null until {@link #add} has found the
-     * array full {@link #COMPACTIONS_BEFORE_CACHE} times.
+     * A small cache that remembers where in {@link #entries} a time step and duration bin were last
+     * counted, so that the next count for them is added in place. Only busy tables get one: it is
+     * null until {@link #add} has found the array full {@link #COMPACTIONS_BEFORE_CACHE} times.
      */
     private int[] recent;
 

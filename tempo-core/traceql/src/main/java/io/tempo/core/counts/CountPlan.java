@@ -31,8 +31,8 @@ public record CountPlan(
     }
 
     /**
-     * Returns the plan for the counts that a block stores: traces, requests, errors and spans, at
-     * all times, in steps of one second.
+     * Returns the plan for the counts that are precomputed for each block. It counts traces,
+     * requests, errors and spans in steps of one second, without a limit on the time range.
      */
     public static CountPlan ofAllTimes() {
         return new CountPlan(0, MAX_SECOND, 1, EnumSet.allOf(Stratum.Kind.class));

@@ -13,11 +13,13 @@ import java.nio.charset.StandardCharsets;
  *
  * @param service the full name of the service. Like {@code operation}, it is "" for traces and
  *     requests
- * @param error for an {@link Kind#ERROR}, a hash of its key without the message; otherwise 0
- * @param message for an {@link Kind#ERROR}, a hash of its masked message; otherwise 0
+ * @param error for an {@link Kind#ERROR}, a hash of all that identifies the error except its
+ *     message; otherwise 0
+ * @param message for an {@link Kind#ERROR}, a hash of its message, with placeholders for ids and
+ *     numbers; otherwise 0
  * @param variant for a {@link Kind#REQUEST}, the flags {@link #ROOTLESS} and {@link #UNSURE}
- * @param adjustedCount how many each counted one represents if others were dropped by sampling or
- *     not read; otherwise 1
+ * @param adjustedCount the sampling weight: 10 if only one in ten was stored or read, and 1 without
+ *     sampling
  */
 public record Stratum(
         Kind kind,
@@ -60,11 +62,14 @@ public record Stratum(
         REQUEST,
         /** Traces with an error, by the error's {@link ErrorKey}. */
         ERROR,
-        /** Roots, server spans and consumer spans, by operation and their own outcome. */
+        /**
+         * The spans at which work enters a service: roots, server spans and consumer spans. They
+         * are grouped by operation and by whether they failed.
+         */
         ENTRY,
         /**
-         * Spans other than roots, server spans and consumer spans, by operation and their own
-         * outcome.
+         * All spans that are not counted as an {@link #ENTRY}, such as client spans. They are
+         * grouped by operation and by whether they failed.
          */
         INNER
     }

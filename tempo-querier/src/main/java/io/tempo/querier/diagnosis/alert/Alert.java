@@ -17,8 +17,9 @@ record Alert(Labels labels, Poll.Observation latest, Instant startsAt, Instant e
     record Labels(TenantId tenant, String service, IncidentKind kind, String cause) {
 
         static Labels of(TenantId tenant, Poll.Observation incident) {
-            // An incident's kind changes from ERRORS to FAILING once its start is older than the
-            // time that is read. Use one label for both, so that two servers send the same alert.
+            // A long incident of errors changes its kind from ERRORS to FAILING once no healthy
+            // time before it is read any more. A changed label would make a new alert, so label
+            // both kinds as ERRORS.
             IncidentKind kind = incident.isFailing() ? IncidentKind.ERRORS : incident.kind();
             return new Labels(tenant, incident.service(), kind, incident.cause());
         }

@@ -155,8 +155,9 @@ final class TenantAlerts {
         Alert.Labels labels = known == null ? Alert.Labels.of(tenant, incident) : known.labels();
         Instant since =
                 known == null ? incident.start() : Comparators.min(known.since(), incident.start());
-        // If requests have failed for as far back as was searched, the incident's start moves with
-        // the searched range, so do not extend the range to it.
+        // The next search normally reaches back to the incident's start. But if requests have
+        // failed for as far back as was searched, that start is only the edge of the search.
+        // Reaching back to it would make each search longer than the last.
         firing.put(
                 incident.cause(),
                 new Firing(

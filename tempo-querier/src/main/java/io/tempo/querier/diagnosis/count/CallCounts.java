@@ -31,11 +31,12 @@ public final class CallCounts {
      * The key under which spans are counted together.
      *
      * @param service the full name of the service that sent the spans
-     * @param call the call that the spans represent. If its target is empty, the spans are requests
-     *     to the service: server spans, consumer spans, and roots that are not calls
-     * @param weight how many real spans each counted span represents. It is negative to subtract
-     *     calls that were counted as unanswered in one block, but whose callee span was found in
-     *     another
+     * @param call the caller, the target and the outcome. If the target is empty, the spans are
+     *     counted as requests to the service: these are server spans, consumer spans, and roots
+     *     that are not calls
+     * @param weight how many real spans each counted span represents. A negative weight cancels an
+     *     earlier count: a call may seem unanswered in one block, until its callee's span is found
+     *     in another
      */
     public record Group(String service, SpanType.Call call, double weight) {
         /**
@@ -69,8 +70,9 @@ public final class CallCounts {
     }
 
     /**
-     * Counts spans by the number of their {@link SpanType}, and looks up the histograms of each
-     * type only once.
+     * Adds single spans to the counts. Each span comes with a number for its {@link SpanType},
+     * which is its service, operation and outcome. The histograms of a type are looked up only
+     * once.
      */
     final class Counter {
         private final TraceRows rows;
@@ -116,10 +118,10 @@ public final class CallCounts {
     }
 
     /**
-     * Corrects the counts for calls whose caller and callee spans are stored in different blocks,
-     * by the rules of {@link io.tempo.core.calls.Calls}. A span whose parent is in another block
-     * and another service is counted as a call. That parent, which its own block counted as an
-     * unanswered call, is subtracted.
+     * Corrects the counts for calls whose caller and callee have their spans in different blocks.
+     * Counted by itself, the caller's block saw a call that nobody answered, and the callee's block
+     * saw no call at all. This method subtracts the unanswered call, and adds a call between the
+     * two services. It follows the rules of {@link io.tempo.core.calls.Calls}.
      *
      * @param weight how many stored traces each joined trace stands for
      */
@@ -199,7 +201,8 @@ public final class CallCounts {
         SpanType.Call call = type.call();
         double each = weight * type.adjustedCount();
         of(new Group(type.service(), call, -each)).add(span.duration(), 1);
-        // A proxy with a single span still answers the call from its parent, so keep that call.
+        // A proxy's single span stands for two calls: the one that it receives, and the one that it
+        // makes. Both were just subtracted, so add the received one again.
         if (!call.parentService().isEmpty() && !call.parentService().equals(type.service())) {
             String proxy = new CallTarget(CallTarget.Kind.SERVICE, "", "").text();
             SpanType.Call answer = new SpanType.Call(call.parentService(), proxy, call.outcome());

@@ -49,8 +49,9 @@ public final class CallTreeBuilder {
     private boolean isNamed;
 
     /**
-     * The spans that a sampled trace has in one block or segment. The fragment is summarized in row
-     * {@code row} of {@code rows}, and its spans begin at {@code firstSpan} in {@code spans}.
+     * The spans that a sampled trace has in one block, or in one batch of recent data. Row {@code
+     * row} of {@code rows} has a summary of these spans, and the spans themselves begin at index
+     * {@code firstSpan} of {@code spans}.
      */
     public record Fragment(TraceRows rows, int row, SpanRows spans, int firstSpan) {
         /** Returns these spans as a whole trace, for a trace that has no spans in other blocks. */

@@ -9,9 +9,10 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A query that adds up the time series of each route over the selected traces. Without a filter it
- * returns the series that blocks have stored. Those series may extend beyond the time range, and
- * each job must then cover a whole block.
+ * A query that returns, for each route such as "GET /cart", the time series of its requests, errors
+ * and durations in the selected traces. Without a filter, it returns the series that were
+ * precomputed for each block. Those may extend beyond the time range, and each job must then cover
+ * a whole block.
  *
  * @param stepSeconds a multiple of {@code RouteSeries.STEP_SECONDS}
  */

@@ -14,11 +14,12 @@ import java.util.BitSet;
 import java.util.EnumSet;
 
 /**
- * A query that counts the spans of the selected traces: by operation if the plan asks for any kind
- * of counts, and by caller and callee if {@code withCalls} is set. The two spans of a call may be
- * stored in different blocks, so for calls the query also fetches the {@link BoundarySpan}s.
+ * A query that counts the spans of the selected traces in up to two ways. It counts them by
+ * operation, unless {@code plan} asks for no counts. If {@code withCalls} is set, it also counts
+ * the calls between services. A caller's and a callee's span may be stored in different blocks, so
+ * the query returns the spans that may form such a pair, for the query-frontend to match up.
  *
- * @param parents see {@link OrphanSpans#parents}
+ * @param parents the spans that may have a child in another block; see {@link OrphanSpans#parents}
  */
 public record CountSpans(
         SelectedTraces choice, CountPlan plan, boolean withCalls, KeyBloomFilter parents)

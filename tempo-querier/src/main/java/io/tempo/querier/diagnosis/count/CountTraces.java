@@ -14,13 +14,15 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A query that counts the traces that pass the filter and lie wholly in one block, with their
- * requests and errors. For a trace that may lie in several blocks, it lists which of the {@code
- * tests} its spans in each block match, so that the query-frontend can apply the filter to the
- * whole trace.
+ * A query that counts the traces that pass the filter, with their requests and errors. A job can do
+ * this only for traces that lie wholly in its block. For any other trace, it reports which of the
+ * {@code tests} match the spans that it sees. The query-frontend combines these reports, and
+ * decides whether the whole trace passes.
  *
- * @param choice the traces to count; its {@link SelectedTraces#selected} is not known yet
- * @param tests TraceQL searches; at most 30
+ * @param choice the traces to count. Its list of matching traces in several blocks is still empty,
+ *     since this query helps to find them
+ * @param tests TraceQL searches, which are the filter and simpler conditions that follow from it;
+ *     at most 30
  * @param withIds whether the result list includes the trace ids
  * @param withErrorDetails whether errors are counted with their messages, roots and examples, which
  *     takes most of the time if there are many errors

@@ -33,21 +33,24 @@ public interface CountedRowGroup {
     TraceRows withErrors() throws IOException;
 
     /**
-     * Passes the {@link SpanRows} of the given traces to a visitor; see {@link
+     * Reads the summaries of the spans of the traces with the given row numbers, and passes them to
+     * a visitor. {@code pages} selects which of their fields are read; see {@link
      * RowGroupRows#readSpans}.
      */
     void readSpans(BitSet traces, Set<SpanRows.Page> pages, RowGroupRows.SpanVisitor visitor)
             throws IOException;
 
     /**
-     * Adds the stored counts ({@code RowSums}) of this row group to a table. The first row group of
-     * a block may add the counts of the whole block instead.
+     * Adds this row group's precomputed counts of traces, requests, errors and spans to a table. If
+     * only the whole block has such counts, its first row group adds them, and the others add
+     * nothing.
      */
     void addSums(CountTable countTable) throws IOException;
 
     /**
-     * Adds the time series of this row group's routes to a list. The first row group of a block may
-     * add the series of the whole block instead.
+     * Adds the time series of requests, errors and durations for each route in this row group to a
+     * list. If only the whole block has such series, its first row group adds them, and the others
+     * add nothing.
      */
     void addRoutes(SeriesList routes) throws IOException;
 

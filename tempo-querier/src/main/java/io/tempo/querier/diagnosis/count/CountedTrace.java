@@ -39,8 +39,9 @@ public interface CountedTrace {
     boolean isComplete();
 
     /**
-     * Returns whether the outcome and the errors are certain. They can be a guess if the trace is
-     * stored in several blocks, and only the summaries of its spans were read.
+     * Returns whether the trace's outcome and errors are certain. For a trace that is stored in
+     * several blocks, they are inferred from each block's index. An index lacks most error texts
+     * and exact times, so the result is sometimes a guess.
      */
     boolean isSure();
 

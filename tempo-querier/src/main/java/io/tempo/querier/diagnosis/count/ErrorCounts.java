@@ -51,8 +51,8 @@ public final class ErrorCounts {
     private final Map<ErrorKey, Double> passedOn = new HashMap<>();
 
     /**
-     * Counts the traces whose errors are all in calls without a callee span, by the key of their
-     * first error.
+     * Counts the traces in which every error is a failed call whose callee has no span, grouped by
+     * the first error. The real error of such a trace may be in a span that has not arrived.
      */
     private final Map<ErrorKey, Double> withoutCallees = new HashMap<>();
 
@@ -162,10 +162,11 @@ public final class ErrorCounts {
     }
 
     /**
-     * Replaces uncertain counts with estimates from a sample of the same traces, for errors with at
-     * least 30 sampled traces. This object has seen every error, but not the error-free spans that
-     * its traces have in other blocks, which can change an outcome. The sample has seen all spans
-     * of its traces.
+     * Corrects counts that rest on guesses with the help of a sample. This object has counted every
+     * trace with an error, but has read it only in the blocks in which it has errors. Its spans in
+     * other blocks can change the outcome, for example by showing that an error was handled. The
+     * sample has few traces, but all their spans. So its estimate replaces an uncertain count if it
+     * has at least 30 traces with that error.
      */
     public void correctBy(ErrorCounts sample) {
         sample.tallies.forEach(
@@ -210,8 +211,9 @@ public final class ErrorCounts {
     }
 
     /**
-     * Returns the number of traces whose first error has the given key, and in which every error is
-     * a call without a callee span.
+     * Returns the number of traces that have the given error first, and in which every error is a
+     * failed call whose callee has no span. The real error of such a trace may be in a span that
+     * has not arrived.
      */
     public double withoutCallees(ErrorKey first) {
         return withoutCallees.getOrDefault(first, 0.0);

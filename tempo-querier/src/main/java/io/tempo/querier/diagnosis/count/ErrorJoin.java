@@ -27,15 +27,16 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Finds the outcome and the errors of a split trace by combining the {@link Verdict}s of its
- * fragments (its spans in different blocks or segments).
+ * Finds the outcome and the errors of a trace that is stored in several blocks. Each block's index
+ * has an analysis of the spans in that block, which are called a <em>fragment</em> of the trace.
+ * This class combines these analyses.
  *
  * <p>For example, one fragment has a failed client span, and another has the failed server span
  * that answered it. Each fragment by itself reports an error that began in its span. The join finds
  * that the client only passed on the server's error, and keeps only the server's.
  *
- * <p>The index rows lack most texts and times, so only plain cases are decided as {@code Cause}
- * would decide them from the full spans. In other cases, such as a time-out whose callee was still
+ * <p>An index lacks most texts and times, so only plain cases are decided as {@code Cause} would
+ * decide them from the full spans. In other cases, such as a time-out whose callee was still
  * running, the join guesses and marks its result as not sure.
  */
 final class ErrorJoin {
@@ -94,8 +95,9 @@ final class ErrorJoin {
         }
         // A second root means that two traces share an id, or that spans were sent twice.
         isSure &= fragments.stream().skip(1).noneMatch(fragment -> fragment.top().isRoot());
-        // Spans in one block that lack the same parent were classified together, so only the
-        // longest of them is linked to that parent.
+        // If several spans of one block have the same parent in another block, their errors were
+        // analyzed together, and they share one result. So link only one of them, the longest, to
+        // that parent.
         Map<List<Integer>, OrphanParents.Orphan> siblings = new LinkedHashMap<>();
         for (OrphanParents.Orphan orphan : boundarySpans.orphans()) {
             siblings.merge(
@@ -126,8 +128,8 @@ final class ErrorJoin {
                 fragments.size() == 1
                         || remaining.size() == 1
                         || remaining.stream().allMatch(error -> error.span().hasError());
-        // Add the exceptions of failed spans first, since handled exceptions may be duplicates of
-        // them.
+        // Begin with the exceptions that were logged in failed spans. One that was logged in a
+        // successful span may only repeat such an exception, and can then be left out.
         List<OrphanParents.Orphan> logged = new ArrayList<>(boundarySpans.logged());
         logged.sort(
                 Comparator.comparing(
@@ -167,7 +169,8 @@ final class ErrorJoin {
             isSure &= !isMessage || below < 0;
             linkToOrigin(above, span, handsUp ? below : -1, dropped);
         } else if (handsUp) {
-            // A parent that explicitly reports success has recovered from the failure below it.
+            // The child failed, but no error began in its parent. That is certain to be a handled
+            // error only if the parent explicitly reports success.
             isSure &=
                     !type.hasError()
                             && type.reportsSuccess()
@@ -185,9 +188,9 @@ final class ErrorJoin {
     }
 
     /**
-     * Returns the index in {@link #errors} of the error that began in the span with the given
-     * {@linkplain SpanRows#shortId short id}; -1 if there is none. The errors from the block of
-     * {@code ownFragment} are skipped.
+     * Finds the error that began in the span with the given {@linkplain SpanRows#shortId shortened
+     * span id}, in any block except the one with the number {@code ownFragment}. Returns its index
+     * in {@link #errors}, or -1.
      */
     private int originAt(int id, int ownFragment) {
         for (int error = 0; error < errors.size(); error++) {
@@ -281,9 +284,9 @@ final class ErrorJoin {
     }
 
     /**
-     * Clears the flag "the request matches no route" from the errors in the block of a span whose
-     * parent is elsewhere. That block mistook the span for a root, and only a root can refuse a
-     * request for this reason.
+     * Undoes a wrong conclusion of a block that has a span but not its parent. The block took that
+     * span for the start of a request, and may have marked its error as "no route matches the
+     * request", as for an unknown URL. That mark applies only to root spans, so it is cleared.
      */
     private void giveRoute(OrphanParents.Orphan orphan) {
         for (int error = firstError[orphan.fragment()];

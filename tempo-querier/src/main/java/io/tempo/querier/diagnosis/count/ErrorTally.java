@@ -64,14 +64,16 @@ public final class ErrorTally {
     private final Map<Field, ValueCounts> values = new EnumMap<>(Field.class);
 
     /**
-     * For each time step, two sums: the requests with the error, scaled up for sampling before
-     * storage, and the stored traces with it.
+     * For each time step, two sums for this error: the estimated number of real requests, which
+     * includes those that an SDK or a collector dropped by sampling, and the number of stored
+     * traces.
      */
     private final Map<Integer, double[]> steps = new HashMap<>();
 
     /**
-     * Counts the failed calls without a callee span in traces that otherwise seem complete. The key
-     * is the call's end time, in steps of {@link #RECENT_STEP_SECONDS}.
+     * Counts, over time, the occurrences in which the error is a failed call whose callee has no
+     * span, although no other span seems to be missing. Old ones show that the callee's span is not
+     * merely late. The key is the call's end time, in steps of {@link #RECENT_STEP_SECONDS}.
      */
     private final Map<Integer, double[]> complete = new HashMap<>();
 
@@ -80,7 +82,10 @@ public final class ErrorTally {
     private long firstEndMillis = Long.MAX_VALUE;
     private long lastEndMillis;
 
-    /** Creates an empty tally for errors that have the given fields of an {@code ErrorType}. */
+    /**
+     * Creates an empty tally for the error that {@code fields} describe, by its service, operation,
+     * message and the like.
+     */
     public ErrorTally(TraceCause fields) {
         this.fields = fields;
         Arrays.stream(Field.values()).forEach(field -> values.put(field, new ValueCounts()));
@@ -154,8 +159,9 @@ public final class ErrorTally {
     }
 
     /**
-     * Adds an example, and then keeps only the {@link #MAX_EXAMPLES} newest, and the newest one for
-     * each of the {@link #MAX_ROOT_EXAMPLES} most recent root operations.
+     * Adds an example of the error, and drops older ones. It keeps the {@link #MAX_EXAMPLES}
+     * newest. So that the examples show different kinds of requests, it also keeps the newest one
+     * for each of up to {@link #MAX_ROOT_EXAMPLES} root operations.
      */
     private void add(Example example) {
         int position = examples.size();

@@ -4,8 +4,9 @@ import io.tempo.core.counts.CountPlan;
 import io.tempo.core.index.file.PageOutput;
 
 /**
- * A query that lists the batches of spans in memory whose summaries for the diagnosis ("rows") have
- * not been built yet. It does not build them.
+ * A query that finds out how much recent data is still slow to diagnose. A diagnosis counts
+ * per-trace and per-span summaries, called rows, which must first be built for spans in memory.
+ * This query lists the batches of spans that have no rows yet, without building them.
  */
 public record FindSpansWithoutRows() implements RowsQuery {
     /**

@@ -11,18 +11,18 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Finds the fragments that belong to the same trace, by a hash of its id and tenant. A fragment
- * consists of the spans that a trace has in one block or segment. The join numbers its traces from
- * 0, and needs three ints for each fragment. Immutable.
+ * Groups the fragments of traces by trace. A fragment is the part of a trace that one block, or one
+ * batch of recent data, holds. Fragments belong together if their trace id and tenant have the same
+ * hash. The traces are numbered from 0, and each fragment takes three ints of memory. Immutable.
  */
 public final class FragmentJoin {
     private final List<SourceRows> sources;
     private final HashIndex keys;
 
     /**
-     * With {@code fragmentBefore}, a linked list of each trace's fragments (its parts in different
-     * blocks): this array has the last fragment of each trace, and that one has each fragment's
-     * predecessor, or -1.
+     * The parts that a trace has in different blocks form a linked list, kept in two arrays. {@code
+     * lastFragment[trace]} is the number of the trace's last part, and {@code fragmentBefore[part]}
+     * is the number of the part before, or -1.
      */
     private final int[] lastFragment;
 

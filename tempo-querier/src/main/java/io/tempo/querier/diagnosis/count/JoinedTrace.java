@@ -53,9 +53,9 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         }
 
         /**
-         * Returns the trace's exact outcome and errors, as a search with {@code DetailsHint.ERRORS}
-         * has found them in its full spans. They replace this object's, which were inferred from
-         * the summaries of its blocks.
+         * Returns the trace's exact outcome and errors, taken from the {@code details} that a
+         * search has computed from all its spans. The result replaces this object, which was only
+         * inferred from the indexes of the trace's blocks.
          */
         public Judgement by(TraceId id, TraceDetails details) {
             return new Judgement(
@@ -142,9 +142,10 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     }
 
     /**
-     * A proxy may name its span only by the HTTP method, while the span with the route is in
-     * another block. The name then comes from the part of the trace that is probably nearest to the
-     * root: the longest one, preferring those that begin with a server span.
+     * Returns the type of the span that names the request if the root is called only "GET" or the
+     * like, as a proxy's span often is; otherwise null. The span with the route may be in another
+     * block than the root. It is looked for in the block whose topmost span is probably the root's
+     * child: a server span if there is one, and of several the longest.
      */
     @Override
     public SpanType name() {

@@ -21,10 +21,10 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * A query that lists a sample of the traces that pass both the diagnosis's filter and a {@link
- * Test}, so that a search can then read their attributes. If trace ids are random, it takes the
- * first such traces of each row group. These are neighbours in the block, so their attributes lie
- * on few Parquet pages.
+ * A query that draws a sample of traces with some property, such as a given operation or error, so
+ * that a search can then read their attributes. The traces must also pass the user's filter. A
+ * block is sorted by trace id, so if ids are random, the first matches of each row group are a fair
+ * sample. They are also cheap to read, because they lie on few Parquet pages.
  *
  * @param wanted the hashes that the test looks for
  * @param excluded the {@linkplain #hashOf(ErrorKey) hashes} of errors that a listed trace must not
@@ -52,9 +52,9 @@ public record ListMatchingTraces(
     public static final int ROW = 4;
 
     /**
-     * The column with how many real requests the trace stands for because of sampling before
-     * storage, as the bits of a double. It is taken from the trace's first error, or else from its
-     * root.
+     * The column with the trace's sampling weight, as the bits of a double. It is 10 if an SDK or a
+     * collector kept only one in ten such traces. It is taken from the span of the trace's first
+     * error, or else from its root.
      */
     public static final int ADJUSTED_COUNT = 5;
 
@@ -64,19 +64,25 @@ public record ListMatchingTraces(
      */
     public enum Test {
         /**
-         * A span of a wanted operation, hashed by {@link ListMatchingTraces#hashOf(String,
-         * String)}.
+         * The trace must have a span of a wanted operation. The operation's hash is {@link
+         * ListMatchingTraces#hashOf(String, String)}.
          */
         OPERATION,
-        /** A span that belongs to a wanted operation and has an error. */
+        /** The trace must have a failed span of a wanted operation. */
         FAILED_OPERATION,
-        /** A span of a wanted service, which is hashed like an operation with an empty name. */
+        /**
+         * The trace must have a span of a wanted service. The service's hash is {@code
+         * hashOf(service, "")}.
+         */
         SERVICE,
-        /** A wanted error, hashed by {@link ListMatchingTraces#hashOf(ErrorKey)}. */
+        /**
+         * The trace must have a wanted error. The error's hash is {@link
+         * ListMatchingTraces#hashOf(ErrorKey)}.
+         */
         ERROR,
         /**
-         * A wanted trace, given by its key, a hash of its id and tenant. With this test, the result
-         * list has no trace ids.
+         * The trace itself must be wanted, by the hash of its id and tenant. With this test, the
+         * result list has no trace ids.
          */
         KEY
     }

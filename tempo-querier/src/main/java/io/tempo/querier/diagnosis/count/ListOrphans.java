@@ -21,8 +21,9 @@ public record ListOrphans(TraceRange extent, boolean withRoots) implements RowsQ
     static final int PARENT_ID = 1;
 
     /**
-     * The column with the id of a server span, which in Zipkin's model its client span shares; 0
-     * for other spans.
+     * The column with the span's own id if it is a server span; 0 for other spans. Zipkin gives a
+     * server span the id of the client span that called it, so this id may identify the real
+     * parent.
      */
     static final int SHARED_ID = 2;
 

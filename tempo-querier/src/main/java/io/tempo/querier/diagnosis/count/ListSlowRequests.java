@@ -19,12 +19,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A query that lists the traces that pass the filter, and in which a request to a route was slow.
- * For each such trace, {@link RowsResult#fragments} has the trace's row, and the row with the same
- * number in {@link RowsResult#list} describes its slowest request.
+ * A query that lists the traces that an incident of slow requests has affected. A trace is listed
+ * if it passes the filter and spent too long on something that the incident is about, such as the
+ * database calls of one route. The result has one row for each trace in {@link
+ * RowsResult#fragments}, and the row with the same number in {@link RowsResult#list} describes its
+ * slowest request.
  *
  * @param slowBuckets for each time series to test, the lowest {@linkplain RouteSeries#bucketOf
- *     duration bucket} that counts as slow. The keys have no deployment and sampling weight
+ *     duration bucket} that counts as slow. A key covers all versions of its service, and all
+ *     sampling weights
  */
 public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> slowBuckets)
         implements RowsQuery {
@@ -33,8 +36,8 @@ public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> sl
     public static final int SECOND = 0;
 
     /**
-     * The column with the microseconds that the request spent in the place where it was slow, such
-     * as in one dependency.
+     * The column with the microseconds that the request spent on what was slow, such as its calls
+     * to one database.
      */
     public static final int MICROS = 1;
 

@@ -12,9 +12,10 @@ import io.tempo.core.traceql.SpanKind;
 import java.util.List;
 
 /**
- * Guesses how an exception from a log record changes the errors of a trace, when the span that
- * logged it is stored in another block. The summaries in the indexes cannot tell for certain, so
- * the guess is used only when there are too many such traces to read their spans.
+ * Adds an exception from a log record to the errors of its trace, when the span in which it was
+ * logged is stored in another block. The exception may explain that span's failure, or may have
+ * been handled. This class guesses from the blocks' indexes. The guess is used only when there are
+ * too many such traces to read their spans.
  */
 final class LoggedErrorJoin {
 

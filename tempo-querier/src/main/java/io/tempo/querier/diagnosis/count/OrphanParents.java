@@ -24,8 +24,8 @@ final class OrphanParents {
     private final ListMultimap<Integer, Orphan> byId;
 
     /**
-     * A span whose parent is in another block, or which may be the parent of such a span. {@code
-     * fragment} numbers the trace's blocks.
+     * A span that may connect two blocks: its parent or one of its children may be in another
+     * block. {@code fragment} tells which of the trace's blocks has the span.
      */
     record Orphan(int fragment, BoundarySpan span) {}
 
@@ -54,7 +54,7 @@ final class OrphanParents {
 
     /**
      * Returns the spans that may have a child in another block. For a trace with errors, the list
-     * also has its consumer spans.
+     * also has its consumer spans, which show whether a message was retried.
      */
     List<Orphan> spans() {
         return parents;

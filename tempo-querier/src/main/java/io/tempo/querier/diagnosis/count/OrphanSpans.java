@@ -7,17 +7,17 @@ import io.tempo.core.search.TraceOrder;
 import java.util.List;
 
 /**
- * Summarizes the results of {@link ListOrphans} as Bloom filters that identify the traces that may
- * be stored in several blocks. An orphan is a span whose parent is not in the same block or
- * segment.
+ * Tells which traces may be stored in several blocks. Such a trace has an <em>orphan</em>: a span
+ * whose parent is not in the same block. The sets are Bloom filters, so that they are small enough
+ * to send to every job.
  *
- * @param traces the keys of the traces that have an orphan
- * @param withErrors the keys of the traces that have an error in the same block as an orphan
- * @param parents the {@link #keyOf key} of each span that may be the parent of an orphan
+ * @param traces the traces that have an orphan, by the hash of their id and tenant
+ * @param withErrors those of the traces that have an error in the same block as an orphan
+ * @param parents the missing parents of the orphans, by their {@link #keyOf key}
  * @param haveRandomIds whether nearly all orphans come from blocks with {@linkplain
  *     CountedRowGroup#hasRandomIds random trace ids}
- * @param repeats how many roots and orphans are duplicates of ones listed before; 0 unless roots
- *     were listed
+ * @param repeats how many roots and orphans occur more than once, as when spans were sent twice; 0
+ *     unless roots were listed too
  */
 public record OrphanSpans(
         KeyBloomFilter traces,

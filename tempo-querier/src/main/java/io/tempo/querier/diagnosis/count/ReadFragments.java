@@ -11,13 +11,14 @@ import java.util.BitSet;
 import java.util.EnumSet;
 
 /**
- * A query that fetches each block's summary of the traces that may be stored in several blocks. The
- * outcome of such a trace with errors depends on the spans whose children are in other blocks, and
- * on its consumer spans. So the query returns these spans too, as {@link BoundarySpan}s.
+ * A query that fetches what is needed to put together the traces that may be stored in several
+ * blocks. It returns each block's summary of such a trace. If the trace has errors, it also returns
+ * the spans that may have a child in another block, and the consumer spans, because the trace's
+ * outcome depends on these.
  *
- * @param split see {@link OrphanSpans#traces}
- * @param withErrors see {@link OrphanSpans#withErrors}
- * @param parents see {@link OrphanSpans#parents}
+ * @param split the traces that may be stored in several blocks; see {@link OrphanSpans#traces}
+ * @param withErrors those that are known to have an error; see {@link OrphanSpans#withErrors}
+ * @param parents the spans that may have a child in another block; see {@link OrphanSpans#parents}
  */
 public record ReadFragments(
         TraceRange extent, KeyBloomFilter split, KeyBloomFilter withErrors, KeyBloomFilter parents)

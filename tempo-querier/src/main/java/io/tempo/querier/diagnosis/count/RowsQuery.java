@@ -7,8 +7,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A query over rows, which are the per-trace, per-error and per-span summaries in a block's index.
- * Immutable, and shared by all jobs that run it.
+ * One step of a diagnosis, such as counting errors or drawing a sample, which jobs run on each row
+ * group. It reads rows, not full spans: a block's index has a row of a few numbers for each trace,
+ * error and span. Immutable, and shared by all jobs that run it.
  */
 public sealed interface RowsQuery
         permits FindSpansWithoutRows,

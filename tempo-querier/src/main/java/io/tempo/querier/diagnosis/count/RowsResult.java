@@ -17,8 +17,9 @@ import java.nio.ByteBuffer;
  * The result of one job of a {@link RowsQuery}. Each kind of query fills some of the fields and
  * leaves the others empty. Callers must not modify the fields.
  *
- * @param fragments the summaries of traces, each limited to its spans in one row group
- * @param spans the span rows of all {@code fragments}, in the same order
+ * @param fragments a summary of each returned trace, which covers only the spans that this job has
+ *     read
+ * @param spans a summary of each span of these traces, in the same order as the traces
  * @param list a table of numbers whose columns the query defines
  */
 public record RowsResult(

@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A query that samples the traces that pass the filter, and fetches their {@link SpanRows}, from
- * which call trees are built. If trace ids are random, it takes the traces with the lowest ids,
- * which are neighbours in a block and so are cheap to read.
+ * A query that draws a sample of the traces that pass the filter, and fetches a summary of each of
+ * their spans, from which call trees are built. If trace ids are random, it takes the traces with
+ * the lowest ids, which are neighbours in a block and so are cheap to read.
  *
- * @param split the keys of the traces to fetch that are stored in several blocks. The
- *     query-frontend samples these; jobs sample only the other traces
+ * @param split the sampled traces that are stored in several blocks, by the hash of their id and
+ *     tenant. The query-frontend has drawn these, since no job sees all of such a trace
  */
 public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIndex split)
         implements RowsQuery {

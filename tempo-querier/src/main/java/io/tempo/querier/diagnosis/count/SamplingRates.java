@@ -9,17 +9,19 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The sampling rate of each {@linkplain StratumSizes stratum}, which is a group of traces with the
- * same first error or root operation. Strata without a rate of their own form two pools: one with
- * errors and one without.
+ * The probabilities with which traces are drawn into a sample. Traces are grouped by their first
+ * error, or else by their root operation, and a rare group gets a higher rate so that it is not
+ * missed. Groups without a rate of their own share one of two default rates: one for traces with
+ * errors, and one for the others.
  *
- * @param byStratum the rates of the listed strata and of both pools
+ * @param byStratum the rates by the {@linkplain StratumSizes#stratumOf id} of the group, including
+ *     the two default rates
  */
 public record SamplingRates(Map<Long, Double> byStratum) {
     /**
-     * The id under which the traces without errors are sampled together if their root operation has
-     * no sampling rate of its own. It cannot collide with an id from {@link
-     * StratumSizes#stratumOf}, which is a 32-bit hash shifted by one bit.
+     * The key of the default sampling rate for traces without errors; the next constant is that for
+     * traces with errors. Both are larger than any id that {@link StratumSizes#stratumOf} gives to
+     * a group of traces.
      */
     public static final long OTHER_ROOTS = 1L << 40;
 

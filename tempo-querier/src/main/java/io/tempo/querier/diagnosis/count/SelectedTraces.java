@@ -10,13 +10,13 @@ import java.util.BitSet;
 import java.util.function.IntPredicate;
 
 /**
- * Tells jobs which traces a diagnosis covers. A job tests the filter itself on a trace that lies
- * wholly in one block. For a <em>split</em> trace, which may be stored in several blocks, the
- * query-frontend has already tested the filter, and lists the traces that passed.
+ * Tells jobs which traces a diagnosis covers. If a trace lies wholly in one block, a job tests the
+ * filter on it. A <em>split</em> trace may have spans in several blocks, so no job can test it
+ * alone. The query-frontend has tested these traces beforehand, and lists the ones that passed.
  *
  * @param filter a TraceQL search; "" selects all traces
- * @param split the keys of all traces that may be split
- * @param selected the keys of the split traces that the filter selects
+ * @param split all traces that may be split, by the hash of their id and tenant
+ * @param selected the split traces that passed the filter, by the same hash
  * @param splitWeight how many split traces each selected one represents; above 1 if only a sample
  *     was tested
  */
@@ -55,8 +55,9 @@ public record SelectedTraces(
     record Rows(TraceRows traces, BitSet whole, BitSet fragments) {}
 
     /**
-     * Returns the traces of a row group that have all their spans there and pass the filter, and
-     * apart from them all traces that may have spans in other blocks too.
+     * Divides the traces of a row group into two sets. The first has those that lie wholly in this
+     * block and pass the filter. The second has all that may have spans in other blocks too,
+     * whether they pass the filter or not.
      */
     Rows divide(CountedRowGroup source) throws IOException {
         TraceRows rows = extent.rowsOf(source);

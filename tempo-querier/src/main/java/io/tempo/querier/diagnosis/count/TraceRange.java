@@ -32,9 +32,10 @@ public record TraceRange(
     }
 
     /**
-     * Returns a test for whether a trace of a row group is read: it must lie within {@link
-     * #reachSeconds} of the time range, and within the sampled share. If trace ids are random, all
-     * blocks that hold a trace make the same choice.
+     * Returns a test that tells by its row number whether a trace is read. The trace must lie
+     * within {@link #reachSeconds} of the time range. If only a share of all traces is read, it
+     * must also be in that sample. Random trace ids decide this, so that all blocks with spans of
+     * one trace agree; with other ids, each block reads its first traces.
      */
     IntPredicate readIn(CountedRowGroup source, TraceRows rows) throws IOException {
         if (share >= 1) {

@@ -50,12 +50,14 @@ record Anomaly(
     }
 
     /**
-     * The requests before or during an anomaly.
+     * The requests in the hour before an anomaly, or during it. For errors, {@code some} has the
+     * requests with the error, so {@code some / all} is the error rate.
      *
-     * @param all the requests that were examined; for a silence, the requests that were expected
-     * @param some the requests that failed or were slow, with two exceptions. Before a delay, these
-     *     are the requests of normal speed. For a silence, these are the requests that did arrive,
-     *     and before it the requests of one step
+     * @param all the requests that were examined. While traffic has stopped, these are the requests
+     *     that were expected
+     * @param some for errors, the requests that had the error. For a delay, the slow requests
+     *     during it, and those of normal speed before it. For a stop in traffic, the requests that
+     *     still arrived during it, and those of an average time step before it
      */
     record Level(RequestSums all, RequestSums some) {
         double share() {

@@ -69,8 +69,9 @@ final class AnomalyDetector {
     private static final int LEAST_PREVAILING = 30;
 
     /**
-     * A slowdown is dropped as a duplicate if overlapping ones, found with higher thresholds for
-     * "slow", already account for this share of the time that it adds.
+     * Slowdowns are searched for with several thresholds for "slow", so one slowdown can be found
+     * several times. It is dropped as a duplicate if those already found at the same time explain
+     * this share of its added waiting time.
      */
     private static final double MOST = 0.8;
 
@@ -102,9 +103,9 @@ final class AnomalyDetector {
     }
 
     /**
-     * Finds the times in which a service had unusually many errors. Each error is examined as one
-     * whether or not it failed its requests, because one block may lack the caller's span that
-     * shows it was handled.
+     * Finds the times in which a service had unusually many errors. Occurrences of an error that
+     * failed their request and ones that were handled are counted together. The two cannot be told
+     * apart reliably, because the caller's span that shows the handling may be in another block.
      */
     private void addErrors(String service) {
         List<SeriesKey> errors = series.keysOf(service, key -> key.kind().isError());
@@ -197,9 +198,9 @@ final class AnomalyDetector {
     }
 
     /**
-     * Finds the times in which requests were slow in one place, such as a database, trying several
-     * thresholds for "slow". If several thresholds show the same slowdown, the highest is kept,
-     * since it gives the clearest start and end.
+     * Finds the times in which requests spent unusually long on one thing, such as their calls to
+     * one database. It tries several thresholds for "slow". If several show the same slowdown, the
+     * highest is kept, since it gives the clearest start and end.
      */
     private void addDelaysOf(SeriesKey subject, Map<SeriesKey, TimeSeries> members) {
         List<Anomaly> kept = new ArrayList<>();
@@ -252,8 +253,8 @@ final class AnomalyDetector {
             usualTime +=
                     times.between(run.from(), run.to()).requests()
                             * requests.between(start, usual.end()).meanMillis();
-            // Compute the "before" value from the routes that are slow now, weighted by their slow
-            // requests.
+            // Add up what the slow requests would have taken at their route's usual speed. This
+            // gives the 5 ms in a figure such as "5 ms → 104 ms".
             good =
                     good.plus(
                             new RequestSums(

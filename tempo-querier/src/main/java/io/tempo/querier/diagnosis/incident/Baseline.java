@@ -5,17 +5,19 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The requests of the hour before a step, with which that step is compared. Those twelfths of the
- * hour that had unusually many failed or slow requests themselves are left out.
+ * The normal level with which a time step is compared: the requests of the hour before it, and how
+ * many of them failed or were slow. The hour is divided into twelve slices. Slices with unusually
+ * many failed or slow requests are left out, so that an earlier incident does not count as normal.
  *
- * @param end the step after the last one of that hour
- * @param bad the requests that {@code limits} classifies as bad: failed or slow
+ * @param limits the thresholds that tell which requests count as failed or slow
+ * @param end the time step after the last one of that hour
+ * @param bad the requests that failed or were slow
  */
 record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad) {
 
     /**
-     * A {@link TimeGrid#SLICE} of the hour is left out if its share of failed or slow requests is
-     * this many times that of the median slice.
+     * Five minutes of the hour (a {@link TimeGrid#SLICE}) are left out as abnormal if their share
+     * of failed or slow requests is this many times the median share of all slices.
      */
     private static final double OUTLIER_FACTOR = 3;
 

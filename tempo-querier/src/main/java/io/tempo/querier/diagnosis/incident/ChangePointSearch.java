@@ -8,13 +8,13 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Finds the runs of time steps in which the bad (failed or slow) requests of a {@link Signal} are
- * far more frequent than in the baseline, the hour before.
+ * Finds the periods in which far more requests failed or were slow than in the hour before. Such
+ * requests are called "bad" here, and a {@link Signal} tells which they are.
  *
- * <p>A run begins at a step with too many bad requests, and keeps the thresholds and the baseline
- * of that moment. Its start and end are the ones with the highest likelihood ratio (Levin and
- * Kline, "The cusum test of homogeneity", 1985). So a run depends only on the time around it, and
- * not on the range that was queried.
+ * <p>A candidate period begins at a time step with too many bad requests. It is compared with the
+ * hour before that step for as long as it lasts. Its start and end are the ones with the highest
+ * likelihood ratio (Levin and Kline, "The cusum test of homogeneity", 1985). So a period depends
+ * only on the time around it, and not on the range that was queried.
  */
 final class ChangePointSearch {
 
@@ -31,9 +31,10 @@ final class ChangePointSearch {
     private static final double SIGNIFICANT = 12;
 
     /**
-     * If the hour before had bursts too, the log-likelihood ratio that a period's number of time
-     * steps with many failed or slow requests must reach. Steps are tested as well as requests,
-     * because the requests of one stall are not independent.
+     * A second threshold of significance, as a log-likelihood ratio, for services that often have
+     * short bursts of failed or slow requests. A period must then also have significantly more
+     * affected time steps than the hour before. Counting requests is not enough, because one short
+     * stall hits many requests at once.
      */
     private static final double SIGNIFICANT_STEPS = 8;
 
@@ -44,8 +45,8 @@ final class ChangePointSearch {
     private static final double OVER = 7;
 
     /**
-     * The time steps of normal requests that end an anomaly, counted in steps of ten seconds: one
-     * minute. Half of that is enough at the end of the time that was read.
+     * An anomaly ends only after requests have been normal for this many times ten seconds, which
+     * is one minute. If the data ends sooner, half of that is enough.
      */
     private static final int PAUSE_STEPS = 6;
 
@@ -74,8 +75,9 @@ final class ChangePointSearch {
     private static final double ASSUMED_SHARE = 0.05;
 
     /**
-     * If the hour before a step has this many requests, its {@link Baseline} is stable enough to be
-     * reused for {@link #PAUSE_STEPS} steps.
+     * If the hour before a time step has at least this many requests, its share of failed or slow
+     * ones changes only slowly. To save work, that share is then computed only once in {@link
+     * #PAUSE_STEPS} steps.
      */
     private static final int STEADY_REQUESTS = 300;
 
@@ -149,8 +151,9 @@ final class ChangePointSearch {
     }
 
     /**
-     * Returns where the hour ends that a step is compared with: at the step itself or, if traffic
-     * is steady, at the last multiple of {@link #PAUSE_STEPS}.
+     * Returns the time step at which the hour of comparison for {@code step} ends. This is normally
+     * {@code step} itself. With plenty of traffic, it is rounded down to a multiple of {@link
+     * #PAUSE_STEPS}, so that neighbouring steps can share the totals of one hour.
      */
     private int usualEnd(int step) {
         int minute = step - step % PAUSE_STEPS;
@@ -346,8 +349,10 @@ final class ChangePointSearch {
     }
 
     /**
-     * Extends a period to the failed or slow requests up to {@link #PAUSE_STEPS} before and after
-     * it, if the hour before had none at all.
+     * Extends a period by up to {@link #PAUSE_STEPS} time steps at each end, to include stray
+     * failed or slow requests there. It does so only if the hour before had none, since the stray
+     * ones must then belong to the same fault. The period is not extended to before the step {@code
+     * free}.
      */
     private Run widened(Run run, int free) {
         Signal.Limits limits = run.usual.limits();

@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A {@link Signal} for finding slowdowns. A request counts as slow ("bad") if its time in one
- * place, such as a database, or its number of calls is at least a given multiple of the median for
- * its route.
+ * Tells slow requests from normal ones, so that {@link ChangePointSearch} can find slowdowns. It
+ * looks at one measure of a request, such as its time in one database or its number of calls. The
+ * request is slow ("bad") if that measure is at least a given multiple of the median for its route
+ * in the hour before.
  */
 final class DelaySignal implements Signal {
 
@@ -103,9 +104,9 @@ final class DelaySignal implements Signal {
     }
 
     /**
-     * Returns the lowest duration bucket that counts as slow: the one that begins nearest to {@link
-     * #factor} times the median. The threshold is higher for a median below {@link
-     * #LEAST_DELAY_MICROS}.
+     * Returns the lowest duration bucket that counts as slow. Its lower bound is about {@link
+     * #factor} times the median. A median below {@link #LEAST_DELAY_MICROS} is raised first, so
+     * that a step from 1 ms to 2 ms does not count as a slowdown.
      */
     private int bucketOf(double medianMicros) {
         double limit = factor * Math.max(medianMicros, (medianMicros + LEAST_DELAY_MICROS) / 2);

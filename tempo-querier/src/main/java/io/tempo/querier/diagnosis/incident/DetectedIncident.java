@@ -50,7 +50,10 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         return IncidentId.of(start, kind(), fault.suspect(kind()).name() + " " + symptom());
     }
 
-    /** Returns what tells this incident from others that blame the same service or dependency. */
+    /**
+     * Returns the part of the incident's id that tells it from other incidents that blame the same
+     * service or dependency. It names the error, what was slow, or the traffic that stopped.
+     */
     private String symptom() {
         SeriesKey cause = fault.cause(kind()).subject();
         if (!kind().isError()) {
@@ -80,8 +83,9 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     }
 
     /**
-     * Returns whether the incident overlaps a time range. A stop in traffic that outlasts the range
-     * must already have lasted long enough, and missed enough requests, by the range's end.
+     * Returns whether the incident overlaps a time range. A stop in traffic that continues after
+     * the range counts only if it could have been detected within the range: by then, it must have
+     * lasted long enough, and enough requests must be missing.
      */
     boolean isIn(Selection range) {
         Anomaly worst = fault.worst();

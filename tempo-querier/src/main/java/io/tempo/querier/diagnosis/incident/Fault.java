@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 final class Fault {
 
     /**
-     * Time lost between two services is blamed fully on the callee, and with this slightly lower
-     * weight on the caller. So the caller is named as the culprit only if it is also slow towards
-     * other services.
+     * If calls take much longer than the callee's spans, either side may be at fault. The callee
+     * gets all of the lost time as blame, and the caller this slightly smaller share. So the caller
+     * is named as the culprit only if its calls to other services are slow too.
      */
     private static final double CALLER_BLAME = 0.99;
 
@@ -33,9 +33,9 @@ final class Fault {
             Comparator.comparing(Anomaly::kind).thenComparingDouble(anomaly -> -anomaly.harm());
 
     /**
-     * An anomaly that does at least this share of the worst one's harm could overtake it at any
-     * time. So the incident's id and its alert's labels come from the alphabetically first such
-     * anomaly, which keeps them stable.
+     * Anomalies that do at least this share of the worst one's harm count as about equally bad. The
+     * incident's id and its alert's labels come from the alphabetically first of them. So they stay
+     * the same when, for example, another caller of a failed database takes the lead in errors.
      */
     private static final double LEADING_SHARE = 0.3;
 
@@ -62,8 +62,8 @@ final class Fault {
      */
     static List<Fault> among(List<Anomaly> anomalies, CallGraph graph) {
         List<Fault> faults = new ArrayList<>();
-        // Anomalies that would be incidents by themselves come first, since only they can start a
-        // fault. The others can only join one.
+        // Begin with the anomalies that are harmful enough to be incidents by themselves, since
+        // only these can start a new group. A minor anomaly can only join an existing group.
         Comparator<Anomaly> order =
                 Comparator.comparing((Anomaly one) -> !one.isHarmful()).thenComparing(CAUSES_FIRST);
         for (Anomaly anomaly : anomalies.stream().sorted(order).toList()) {
@@ -125,17 +125,18 @@ final class Fault {
     }
 
     /**
-     * Returns whether two anomalies begin less than an hour apart. One that begins later was
-     * compared with an hour in which the first was already going on, and so is a separate, worse
-     * fault.
+     * Returns whether two anomalies begin less than an hour apart. Each anomaly is measured against
+     * the hour before it. If the first had lasted for all of that hour, the second is a further
+     * worsening, and so a separate fault.
      */
     private static boolean isOneLevel(Anomaly known, Anomaly next) {
         return Math.abs(next.from() - known.from()) < TimeGrid.USUAL;
     }
 
     /**
-     * Returns whether both anomalies are failures of one service, and {@code other} counts all
-     * failures of that service together.
+     * Returns whether {@code one} is included in {@code other}. This is so if both are about
+     * failures of the same service, and {@code other} counts all its failures together, whatever
+     * their error.
      */
     private static boolean isPartOf(Anomaly one, Anomaly other) {
         return one.kind() == Anomaly.Kind.FAILURES
@@ -240,10 +241,11 @@ final class Fault {
     }
 
     /**
-     * Returns the anomaly of the given kind that best represents the cause: the worst one that
-     * points to the {@linkplain #suspect blamed} service or dependency, preferring that service's
-     * own errors. If a dependency is blamed and several of its callers are badly hit, it takes the
-     * anomaly of the alphabetically first caller.
+     * Returns the anomaly of the given kind from which the incident gets its title. It is the worst
+     * one that points to the {@linkplain #suspect blamed} service or dependency; that service's own
+     * errors are preferred to those of its callers. If a dependency such as a database is blamed,
+     * several callers may be hit about equally. The alphabetically first is then taken, so that the
+     * choice is stable.
      */
     Anomaly cause(Anomaly.Kind kind) {
         List<Anomaly> leading = leading(kind);
@@ -267,9 +269,9 @@ final class Fault {
     }
 
     /**
-     * Returns the anomalies of the given kind that point to the {@linkplain #suspect blamed}
-     * service or dependency and have at least {@link #LEADING_SHARE} of the harm of the worst of
-     * them, which comes first.
+     * Returns the candidates for the {@link #cause} of this fault, the worst first. They are the
+     * anomalies of the given kind that point to the {@linkplain #suspect blamed} service or
+     * dependency, except those with less than {@link #LEADING_SHARE} of the worst one's harm.
      */
     private List<Anomaly> leading(Anomaly.Kind kind) {
         Optional<Anomaly> repeating = moreCalls(kind);
@@ -313,8 +315,9 @@ final class Fault {
     }
 
     /**
-     * Returns the operation of the message consumer that stopped receiving; "" unless nothing else
-     * in its service stopped.
+     * Returns the operation of the message consumer that has stopped, such as "mails process", for
+     * the incident's title. Returns "" if other traffic of the same service has stopped too, or if
+     * this fault is not a stop in traffic.
      */
     String silentConsumer() {
         SeriesKey cause = cause(worst().kind()).subject();
@@ -328,8 +331,9 @@ final class Fault {
     }
 
     /**
-     * Returns an anomaly of a single route in which the given delay is at least twice as long, and
-     * which begins or ends at another time.
+     * Finds a route that a slowdown has hit much harder than the others, to be named among the
+     * incident's consequences. Its requests must take at least twice as long as those of {@code
+     * delay}, and its slowdown must begin or end at another time.
      */
     Optional<Anomaly> slowerThan(Anomaly delay) {
         ToDoubleFunction<Anomaly> millis = one -> one.inside().some().meanMillis();
@@ -342,9 +346,10 @@ final class Fault {
     }
 
     /**
-     * Returns the same error or delay as measured in its worst route, where healthy routes do not
-     * dilute the numbers. For failures, the result may count all failures of that route. If no
-     * single route shows it, the argument is returned.
+     * Returns the anomaly that shows the same error or delay in the route that is hit worst. Its
+     * numbers are more telling: 80% of the checkouts may fail, but only 2% of all requests. For
+     * failures, the result may count all failures of that route. If no single route shows the
+     * problem, the argument is returned.
      */
     Anomaly inOneRoute(Anomaly anomaly) {
         return anomalies.stream()
@@ -362,9 +367,9 @@ final class Fault {
     }
 
     /**
-     * Returns the worst anomaly of the given kind for each distinct error or slow place, the worst
-     * first. The anomalies of one route and of all routes count the same requests, so only one of
-     * them is kept.
+     * Returns one anomaly of the given kind for each distinct problem, such as one error or one
+     * slow database, the worst first. A problem is usually detected both in single routes and in
+     * all routes together. These anomalies count the same requests, so only the worst is kept.
      */
     List<Anomaly> worstOfEachSubject(Anomaly.Kind kind) {
         Map<SeriesKey, Anomaly> worst = new LinkedHashMap<>();

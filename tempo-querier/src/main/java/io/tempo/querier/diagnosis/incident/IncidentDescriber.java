@@ -36,9 +36,9 @@ final class IncidentDescriber {
     private static final int MAX_ROUTES = 5;
 
     /**
-     * An incident of errors is dropped unless this share of its errors remains once the spans of
-     * each trace from all blocks are seen together. A single block may count an error that was only
-     * passed on.
+     * An incident of errors is dropped as a false alarm unless at least this share of its errors is
+     * confirmed in whole traces. Detection looks at each block by itself, and there an error can
+     * seem to begin in a span that only passed it on from a span in another block.
      */
     private static final double CONFIRMED_SHARE = 0.2;
 
@@ -275,9 +275,10 @@ final class IncidentDescriber {
     }
 
     /**
-     * Returns whether an error group is the error that a time series counts. An error's id may
-     * change once the spans from all blocks are seen together, so an error whose id is not in
-     * {@code ids} is matched by its operation.
+     * Returns whether an error group is about the same error as the time series {@code subject}.
+     * Normally both have the same error id. But a series is computed from single blocks and a group
+     * from whole traces, so the ids can differ. If no group has the series' id ({@code ids} has
+     * those of all groups), services and operations are compared instead.
      */
     private static boolean isOf(ErrorReport.Group group, SeriesKey subject, Set<String> ids) {
         if (ids.contains(subject.error())) {

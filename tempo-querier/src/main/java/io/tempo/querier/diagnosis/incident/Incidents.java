@@ -69,8 +69,9 @@ public final class Incidents {
     private static final double FILTERED_TRACES = 1_000_000;
 
     /**
-     * An id that was issued during an incident still matches if the incident's start has since
-     * moved later by up to this many seconds.
+     * An incident's id contains its start, and the estimated start can move while the incident goes
+     * on. An old id, as in the link of an alert, still finds the incident if the start has moved
+     * later by up to this many seconds.
      */
     private static final long MOVED_SECONDS = 600;
 
@@ -104,8 +105,9 @@ public final class Incidents {
     private final Set<String> warnings = new LinkedHashSet<>();
 
     /**
-     * The incidents during which a service stopped sending spans, if the filter had matched traces
-     * of that service before.
+     * The incidents that concern the user's filter because a service whose traces used to match it
+     * has stopped sending spans. They are reported even if none of their own traces matches the
+     * filter.
      */
     private final Set<DetectedIncident> silencing = new HashSet<>();
 
@@ -271,8 +273,8 @@ public final class Incidents {
                 .forEach(silencing::add);
         for (Fault fault : Fault.among(AnomalyDetector.in(series), new CallGraph(series))) {
             DetectedIncident detected = DetectedIncident.of(fault, series, rangeEnd);
-            // If the filter selects errors, any rare error seems to fail all requests, so skip such
-            // findings.
+            // With a filter such as { status = error }, all selected requests fail at all times.
+            // That is no incident, so skip those without a healthy time before them.
             if (!detected.isFailing()
                     && known.stream().noneMatch(one -> one.fault().covers(fault))) {
                 detections.add(detected);

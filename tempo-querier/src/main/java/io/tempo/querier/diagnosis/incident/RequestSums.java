@@ -1,11 +1,15 @@
 package io.tempo.querier.diagnosis.incident;
 
 /**
- * Totals over a set of requests. {@code stored} is the number of requests that are stored; the
- * other fields are scaled up to include those that sampling dropped.
+ * Totals over some of the requests in a time series, such as the series of one route's calls to a
+ * database.
  *
- * @param calls the calls that the requests made to what is measured, such as one database
- * @param millis the time that the requests spent in what is measured, or their whole duration
+ * @param requests the estimated number of real requests, which includes those that sampling dropped
+ * @param stored the number of these requests that are stored
+ * @param calls how often the requests called the database or other dependency, scaled up like
+ *     {@code requests}
+ * @param millis the time that they spent there, or their whole duration if the series is about
+ *     whole requests; scaled up like {@code requests}
  */
 record RequestSums(double requests, double stored, double calls, double millis) {
 

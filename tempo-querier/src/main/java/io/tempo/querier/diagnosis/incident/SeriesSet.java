@@ -30,8 +30,9 @@ final class SeriesSet {
     private final TimeGrid grid;
 
     /**
-     * The stored time series, grouped by their key without its deployment and sampling weight. The
-     * keys are sorted, so that the order does not depend on how the traces are stored.
+     * The time series as blocks have stored them. Series that differ only in the service's version
+     * and environment, or in their sampling weight, are listed under one key. The keys are sorted,
+     * so that the order does not depend on how the traces are stored.
      */
     private final Map<SeriesKey, List<Term>> terms;
 
@@ -76,12 +77,18 @@ final class SeriesSet {
         return grid;
     }
 
-    /** Returns the keys of all time series, without their deployments and sampling weights. */
+    /**
+     * Returns the keys of all time series. One key covers all versions and environments of its
+     * service, and all sampling weights.
+     */
     Set<SeriesKey> keys() {
         return terms.keySet();
     }
 
-    /** Groups the keys that differ only in their route, under the key without a route. */
+    /**
+     * Groups the keys of the time series that measure the same thing in different routes, such as a
+     * service's time in one database. The key of each group has "" as its route.
+     */
     Map<SeriesKey, List<SeriesKey>> ofAllRoutes() {
         return ofAllRoutes;
     }

@@ -19,8 +19,9 @@ interface Signal {
     boolean mayBeBad(int step);
 
     /**
-     * Returns the stored requests from step {@code from} to before step {@code to}, including those
-     * for which {@link #limitsAt} has no threshold.
+     * Returns the number of stored requests from step {@code from} to before step {@code to}.
+     * Unlike {@link Limits#all}, it includes the requests of routes that are too quiet to have a
+     * threshold for "slow".
      */
     double stored(int from, int to);
 
@@ -37,8 +38,8 @@ interface Signal {
     interface Limits {
 
         /**
-         * Returns the requests of all time series that have a threshold, whether they exceed it or
-         * not.
+         * Returns the totals of all requests in the given steps, good and bad. Time series with too
+         * few earlier requests to set a threshold are left out.
          */
         RequestSums all(int from, int to);
 

@@ -59,8 +59,9 @@ final class SilenceDetector {
     private final List<Anomaly> found = new ArrayList<>();
 
     /**
-     * The requests of a service, a consumer or all services, with the measure from which their
-     * expected number follows: the elapsed time, or the messages sent.
+     * A stream of requests that may stop: those of one service, of one message consumer, or of all
+     * services. {@code exposure} tells how many to expect: in proportion to the elapsed time or,
+     * for a consumer, to the messages that were sent to it.
      */
     private record Traffic(
             Anomaly.Kind kind,
@@ -185,8 +186,9 @@ final class SilenceDetector {
         }
         RequestSums usual = requests.between(first, from);
         double storedRate = rate * usual.stored() / usual.requests();
-        // Choose the end that makes it most likely that requests came at SILENT_SHARE of their
-        // usual rate, rather than at that rate.
+        // Find where the silence ends. For each possible end, "lead" is the log-likelihood ratio
+        // for requests having come at only SILENT_SHARE of their usual rate until then, rather than
+        // at the full rate. The end with the highest ratio wins.
         int to = from;
         double best = 0;
         double lead = 0;
@@ -282,8 +284,9 @@ final class SilenceDetector {
     }
 
     /**
-     * Returns the log-likelihood ratio against chance of seeing only {@code came} of the {@code
-     * expected} requests, assuming that requests are independent.
+     * Measures how unlikely it is that only {@code came} of the {@code expected} requests arrived
+     * by chance. The result is a log-likelihood ratio for independent (Poisson) arrivals; 0 if none
+     * are missing.
      */
     private static double surprise(double expected, double came) {
         return came >= expected

@@ -40,8 +40,9 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
- * Finds the traces of a selection that were slow in given places, such as one route's database
- * calls, and summarizes them for an incident. Not thread-safe.
+ * Finds the traces that an incident of slow requests has affected, such as those that spent too
+ * long on one route's database calls. It counts them by root operation, and picks an example. Not
+ * thread-safe.
  */
 public final class SlowRequests {
 
@@ -108,8 +109,10 @@ public final class SlowRequests {
     /**
      * Finds the slow requests among a population's traces.
      *
-     * @param slowBuckets see {@link ListSlowRequests}
-     * @param expected roughly how many stored requests are slow
+     * @param slowBuckets for each time series to test, the lowest duration bucket that counts as
+     *     slow
+     * @param expected roughly how many stored requests are slow, which decides how many traces are
+     *     read
      */
     public static SlowRequests of(
             Population population, Map<SeriesKey, Integer> slowBuckets, double expected)

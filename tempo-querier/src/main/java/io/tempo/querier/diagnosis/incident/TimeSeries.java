@@ -27,8 +27,9 @@ final class TimeSeries {
     private final int width;
 
     /**
-     * The prefix sums. For each time step with data and each duration bucket, they add up the
-     * requests of all earlier steps in that bucket and all higher ones.
+     * The cumulative totals, {@link #FIELDS} for each time step and duration bucket. The entry for
+     * step s and bucket b covers the requests before s that are in bucket b or a slower one. The
+     * totals of a range of steps are the difference of two entries.
      */
     private final double[] sums;
 
@@ -140,8 +141,8 @@ final class TimeSeries {
     }
 
     /**
-     * Raises {@code highest[step]} to the highest duration bucket that has a request in that step,
-     * for every step.
+     * For each time step, sets {@code highest[step]} to the duration bucket of the slowest request
+     * in that step, unless it is higher already.
      */
     void raiseToHighestBuckets(byte[] highest) {
         for (int step = 0; step < highest.length; step++) {

@@ -22,9 +22,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Turns groups of calls into the edges of the service map. A call without a callee span is assigned
- * to the service that usually answers such calls: that service is down, or its span has not
- * arrived. A call with an error is never left out.
+ * Turns counted calls into the edges of the service map. A call may have no span of its callee,
+ * because that service is down or its span has not arrived. Such a call is assigned to the service
+ * that usually answers calls to the same address. If the callee stays unclear, a successful call
+ * may be left out, but a failed one never is.
  */
 final class CallEdges {
     /**
@@ -111,8 +112,9 @@ final class CallEdges {
     }
 
     /**
-     * Learns which services answer which calls from the hour before the range, and from the traces
-     * that the filter does not select.
+     * Learns from further traces which service answers at which address, since a service that is
+     * down answers nothing in the map's own traces. It reads a sample of the hour before the time
+     * range and, if the map has a filter, of all traces within the range.
      */
     private void lookBack() throws InterruptedException {
         long start = Math.max(0, traces.startSeconds() - LOOKBACK_SECONDS);

@@ -42,9 +42,8 @@ record CallGroup(
         Count calls,
         List<Weighted> durations) {
     /**
-     * A smaller number of calls is treated as zero. It is a rounding error that remains when all
-     * calls of a group were subtracted again, because their callee spans were found in other
-     * blocks.
+     * A number of calls below this is treated as zero. Weighted counts are added and subtracted as
+     * doubles, so a count that should be zero can keep a small rounding error.
      */
     private static final double LEAST_CALLS = 1e-3;
 
@@ -150,8 +149,9 @@ record CallGroup(
     }
 
     /**
-     * Returns a key of what the caller's span alone tells: the caller, the address and RPC service
-     * that it calls, and the outcome.
+     * Returns a key for comparing calls without knowing who answered them. It has only what the
+     * caller's span tells: the calling service, the address and the RPC service that it called, and
+     * the outcome.
      */
     List<Object> callerEnd() {
         return List.of(caller, target.name(), target.rpcService(), outcome);

@@ -63,8 +63,8 @@ final class LinkEdges {
                 traces.during(Math.max(traces.startSeconds(), end - RECENT_SECONDS), end);
         String busiest = " | count_over_time() by (%s) | topk(%d)".formatted(SERVICE, MAX_SERVICES);
         List<Edge> edges = new ArrayList<>();
-        // Drop the filter, since the span counts that indexes have precomputed cannot be filtered
-        // by trace.
+        // Look for services with links in all traces, ignoring the user's filter. Only then can the
+        // query use the counts that indexes have precomputed.
         for (Series series :
                 source.measure(SpanQueries.where(recent.everything(), HAS_LINK, busiest))) {
             String service = KeyValues.text(series.labels(), SERVICE);

@@ -75,10 +75,10 @@ final class MapSource {
     }
 
     /**
-     * Returns some of the map's traces in which a service has spans that meet a condition, each
-     * with one such span. In a large range with a filter, the traces are sampled from their
-     * summaries in the indexes, since a search would have to put together every trace that is
-     * stored in several blocks.
+     * Returns up to {@code limit} of the map's traces in which a service has a span that meets a
+     * condition, each with one such span. This is normally a search for the newest ones. With a
+     * filter in a large time range, such a search would be too slow, so only a sample of the
+     * service's traces is searched.
      *
      * @param stages pipeline stages to append to the filter, each beginning with {@code |}
      */

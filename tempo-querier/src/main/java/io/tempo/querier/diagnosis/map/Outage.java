@@ -77,8 +77,9 @@ record Outage(String service, long startSeconds, double failed, double growth) {
     }
 
     /**
-     * Returns whether an edge of the map with {@code callsBefore} calls before the outage should
-     * have had at least {@link #EVIDENCE} during it, so that having none is no chance.
+     * Returns whether it is significant that a connection of this service has had no calls during
+     * the outage. That is so if its {@code callsBefore} calls before the outage, scaled by the
+     * service's requests, predict at least {@link #EVIDENCE} calls.
      */
     boolean misses(long callsBefore) {
         return callsBefore * growth >= EVIDENCE;

@@ -14,8 +14,9 @@ final class SpanQueries {
      */
     static Selection where(Selection traces, String condition, String stages) {
         String filter = "{ " + condition + " }";
-        // Prefer the spans of the whole trace. After a pipeline of several stages, however, a
-        // further stage sees only the spans that the pipeline has kept.
+        // Look at all spans of the selected traces if TraceQL can express that. If the user's query
+        // has several pipeline stages, it cannot, and only the spans that the query returns are
+        // looked at.
         return traces.canBeCounted()
                 ? traces.spans(filter, stages)
                 : traces.keptSpans(filter, stages);

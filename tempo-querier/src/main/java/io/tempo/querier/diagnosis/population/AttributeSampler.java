@@ -26,10 +26,10 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Samples traces of a {@link Population} so that their attributes can be read. Each row group in
- * the sample costs a page of every column. So the sampler starts with a few row groups that are
- * spread over the time range, and queries more only if these have too few matching traces. Not
- * thread-safe.
+ * Draws a sample of a {@link Population}'s traces, so that their attributes can be read. Reading
+ * attributes costs at least one Parquet page of every column in each row group that is touched. So
+ * the sampler starts with a few row groups that are spread over the time range, and adds more only
+ * if these have too few matching traces. Not thread-safe.
  */
 public final class AttributeSampler {
     private static final int FIRST_ROW_GROUPS = 4;
@@ -132,9 +132,10 @@ public final class AttributeSampler {
         List<SourceFragments> scopes =
                 CountedRange.spread(population.range().rowGroups(choice.extent(), false));
         Map<Long, Pick> found = new HashMap<>();
-        // Each trace has a pseudo-random number from 0 to 1, and each row group lists its matches
-        // with the lowest ones. This is the number up to which all lists are complete: a full list
-        // may have left out traces above its highest number.
+        // Each trace has a pseudo-random number from 0 to 1, and each row group returns up to
+        // "limit" matches with the lowest numbers. For a fair sample, keep only the numbers that
+        // every row group has listed completely. If a full list ends at 0.2, for example, the
+        // sample has the traces up to 0.2, which are a fifth of all.
         double[] share = {1};
         int asked = 0;
         while (asked < scopes.size() && found.size() < limit) {
@@ -226,9 +227,9 @@ public final class AttributeSampler {
     }
 
     /**
-     * Adds the traces whose wanted error no job could see, because they are stored in several
-     * blocks. Some errors, such as time-outs, get their final {@link ErrorKey} only when those
-     * parts are put together.
+     * Adds the traces with a wanted error that the jobs have missed. A job sees only one block, and
+     * may describe an error differently than it appears in the whole trace. For example, a time-out
+     * names the callee that it waited for, whose span may be in another block.
      */
     private void addJoinedErrors(ListMatchingTraces query, Map<Long, Pick> found) {
         for (int number = 0; number < joined.size() && found.size() < query.limit(); number++) {

@@ -29,17 +29,18 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The sources (blocks, segments or partitions) that hold the traces of a time range, and the traces
- * that have spans in several of these. A range does not depend on the filter, unless it is too
- * large to be read completely. Not thread-safe.
+ * The data that a diagnosis reads for a time range: the blocks and the recent data that hold its
+ * traces, and a list of the traces that are spread over several of these. Diagnoses with different
+ * filters can share it. Only if the time range is too large to be read completely does the filter
+ * narrow down the blocks. Not thread-safe.
  */
 public final class CountedRange {
     private static final long SECOND = 1_000_000_000;
 
     /**
-     * The choices for how many seconds before and after the range to look for further spans of its
-     * traces. The longest that adds at most {@link #NEAR_TRACES} traces is used, or else the
-     * shortest.
+     * A trace in the time range may have further spans just outside it. These are the margins, in
+     * seconds, within which such spans may be looked for. The longest margin that adds at most
+     * {@link #NEAR_TRACES} traces to read is used, or else the shortest.
      */
     private static final List<Long> REACHES =
             List.of(FragmentSource.REACH.toSeconds(), 900L, 240L, 60L);
@@ -65,8 +66,9 @@ public final class CountedRange {
     private static final long BYTES_PER_ORPHAN = 120;
 
     /**
-     * The memory for putting together traces from several blocks is divided by this number, since
-     * one request may do that for two time ranges, and once more for their calls.
+     * How often one request may have to put together traces from several blocks: for the current
+     * time range, for the baseline, and once more to count calls. Each time gets an equal share of
+     * the memory.
      */
     private static final int JOINS_PER_REQUEST = 3;
 
@@ -83,8 +85,9 @@ public final class CountedRange {
     private JoinedSplitTraces joined;
 
     /**
-     * The spans of a time range whose parent is not in the same block. If those of all traces would
-     * not fit in memory, {@code extent} has a lower share of traces than was planned.
+     * The spans whose parent is not in the same block, which mark the traces that may be stored in
+     * several blocks. {@code extent} tells which traces were examined. It covers a smaller share
+     * than was planned if the spans of all traces would not fit in memory.
      */
     record Listed(TraceRange extent, OrphanSpans orphans) {}
 
@@ -187,8 +190,9 @@ public final class CountedRange {
     }
 
     /**
-     * Returns a range over the same time that reads a trace only in the row groups in which it has
-     * errors. It reads all such traces, if memory allows.
+     * Returns a range over the same time that reads only traces with errors, and each only in the
+     * row groups in which it has errors. That is much cheaper, so it can read all of them even if
+     * this range reads only a sample.
      */
     CountedRange ofErrors() {
         return session.shared(
@@ -246,8 +250,8 @@ public final class CountedRange {
     }
 
     /**
-     * Returns whether further spans of the range's traces are looked for as far outside the range
-     * as an ordinary search looks for them.
+     * Returns whether the longest of the margins in {@link #REACHES} is used when a trace's spans
+     * are looked for outside the time range. An ordinary search uses that margin too.
      */
     boolean hasFullReach() {
         return planned.reachSeconds() == REACHES.getFirst();
@@ -395,9 +399,10 @@ public final class CountedRange {
     }
 
     /**
-     * Returns the identity of each source that is a block, for the cache key under which {@link
-     * #joined} shares its result. The sources' own keys are not enough: recent data keeps its key
-     * when it becomes a block, although it may have more spans by then.
+     * Returns a part of the cache key under which {@link #joined} shares its result between
+     * requests. It has the identity of each block, and an empty element for recent data. The
+     * sources' keys alone would not do: recent data keeps its key when it is written as a block,
+     * and may have gained spans by then.
      */
     private List<Optional<BlockIdentity>> blockIdentities() {
         return sources.stream().map(one -> one.source().block().map(BlockMeta::identity)).toList();

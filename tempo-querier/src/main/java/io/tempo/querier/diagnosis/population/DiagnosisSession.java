@@ -49,8 +49,9 @@ public final class DiagnosisSession {
     private static final long POSITION_BYTES = 500;
 
     /**
-     * The memory to budget for each time step and duration bucket of a route's time series. It
-     * allows for a {@link SeriesList} to grow to twice its limit, and for two lists in one request.
+     * The bytes to budget for one cell of a route's time series, which is one time step and
+     * duration bucket. This is several times a cell's real size, because a {@link SeriesList} may
+     * grow to twice its limit, and a request may have two such lists.
      */
     private static final long SERIES_BYTES_PER_CELL = 80;
 
@@ -63,14 +64,15 @@ public final class DiagnosisSession {
     private long joinBytes;
 
     /**
-     * Limits how much a diagnosis reads before it falls back to estimates.
+     * Limits how much a diagnosis reads before it falls back to estimates. Traces that are stored
+     * in several blocks are costly to read, so they have limits of their own.
      *
      * @param traces a range with more traces is sampled; with a filter, the limit is half of this
-     * @param testedSplitTraces the most traces stored in several blocks that are read to test a
-     *     filter that relates spans to each other
-     * @param unsureTraces the most traces stored in several blocks that are read because their
-     *     summaries leave the outcome open; in a range with over 200,000 traces, a hundredth of
-     *     this
+     * @param testedSplitTraces the most traces in several blocks that are read to test a filter
+     *     such as {@code {a} >> {b}}
+     * @param unsureTraces the most traces in several blocks that are read because the indexes do
+     *     not tell whether their request failed. A range with over 200,000 traces gets a hundredth
+     *     of this
      */
     public record Limits(long traces, int testedSplitTraces, int unsureTraces) {
         /** The default limits. At 30,000 spans a second, 20 million traces are about two hours. */
@@ -133,8 +135,9 @@ public final class DiagnosisSession {
     }
 
     /**
-     * Accounts for memory that is kept until the request ends for traces put together from several
-     * blocks, or for time series. These have a memory limit of their own.
+     * Reserves memory until the request ends, as {@link #keep} does, but against a separate limit.
+     * That limit is for the largest data: time series, and traces that are put together from
+     * several blocks.
      */
     void keepJoin(long bytes) {
         joinBytes += bytes;
@@ -167,14 +170,17 @@ public final class DiagnosisSession {
                 .collect(Collectors.toSet());
     }
 
-    /** Runs a search, and returns up to {@code traces} matches with one span for each span set. */
+    /**
+     * Runs a search, and returns up to {@code traces} matching traces. Of each group of matching
+     * spans, only one span is returned.
+     */
     public List<TraceMatch> search(Selection search, int traces) throws InterruptedException {
         return queries.search(task(search, traces, 1));
     }
 
     /**
-     * Runs a search on the given traces only. Each span set has at most {@code spans} spans; 0
-     * means all.
+     * Runs a search on the given traces only. Of each group of matching spans, at most {@code
+     * spans} are returned; 0 means all.
      */
     List<TraceMatch> search(Selection search, int spans, Collection<Located> traces)
             throws InterruptedException {

@@ -33,8 +33,9 @@ final class JoinedSplitTraces implements Weighed {
     private static final int ERROR_BYTES = 250;
 
     /**
-     * In a range with over 200,000 traces, {@link DiagnosisSession.Limits#unsureTraces} is divided
-     * by this number, since reading the spans of a trace costs more there.
+     * The limit on the traces that are read in full to find their outcome, {@link
+     * DiagnosisSession.Limits#unsureTraces}, is divided by this number if the time range has over
+     * 200,000 traces. Reading one trace costs more in large blocks.
      */
     private static final int LARGE_RANGE_DIVISOR = 100;
 

@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The number of spans and of failed spans for each operation of a population, scaled up for
- * sampling before storage. It does not matter to the span counts whether a trace is stored in
- * several blocks. Immutable.
+ * The number of spans and of failed spans for each operation in a set of traces. The numbers
+ * include an estimate of the spans that an SDK or a collector dropped by sampling. Each span counts
+ * once, even if its trace is stored in several blocks. Immutable.
  */
 public final class OperationCounts {
 

@@ -31,11 +31,11 @@ import java.util.Set;
 import java.util.stream.LongStream;
 
 /**
- * The traces that a {@link Selection} (a time range and a filter) covers, counted from their rows:
- * the per-trace, per-error and per-span summaries in a block's index. Jobs count the traces that
- * lie wholly in one block. This class puts together and counts those that are stored in several.
- * The counts are exact unless {@link #isExact} says otherwise. Each kind of count is computed when
- * it is first needed. Not thread-safe.
+ * The traces that a time range and a filter select, with their counts. They are counted from the
+ * summaries of traces, errors and spans in the blocks' indexes, without reading the spans
+ * themselves. Jobs count the traces that lie wholly in one block. This class puts together and
+ * counts those that are stored in several. The counts are exact unless {@link #isExact} says
+ * otherwise. Each kind of count is computed when it is first needed. Not thread-safe.
  */
 public final class Population {
     /** The warning to show when traces were sampled before they were stored. */
@@ -77,8 +77,8 @@ public final class Population {
         final Set<Operation> unsure = new HashSet<>();
 
         /**
-         * Whether the root of some request may lie further outside the range than its spans were
-         * looked for.
+         * Whether some trace lacks its root span only because that span may be older than the time
+         * that was searched, as after a long wait in a queue.
          */
         boolean mayLackRoots;
 
@@ -413,8 +413,9 @@ public final class Population {
     }
 
     /**
-     * Returns whether any count has a weight above {@code read}, the weight that comes from reading
-     * only a share of the traces. A higher weight means sampling before storage.
+     * Returns whether any of the counted traces was sampled by an SDK or a collector before it was
+     * stored. {@code read} is the weight that every count has anyway, such as 5 if the diagnosis
+     * reads only a fifth of the stored traces. Any higher weight must come from earlier sampling.
      */
     static boolean hasThresholds(CountTable countTable, double read) {
         return countTable.tallies().keySet().stream()
@@ -435,8 +436,8 @@ public final class Population {
     }
 
     /**
-     * Returns whether the range has at most 200,000 traces, so that a search can afford to put
-     * together all that are stored in several blocks.
+     * Returns whether the time range has at most 200,000 traces. An ordinary search is then cheap
+     * enough, even though it must put together each trace that is stored in several blocks.
      */
     public boolean isSmall() {
         return range.isSmall();

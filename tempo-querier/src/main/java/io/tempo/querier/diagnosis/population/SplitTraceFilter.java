@@ -27,8 +27,9 @@ final class SplitTraceFilter {
     private final boolean relatesSpans;
 
     /**
-     * The filter itself, followed by simpler filters that every matching trace must pass in at
-     * least one of its blocks.
+     * The TraceQL searches that each block runs on its spans of a trace. The first is the filter
+     * itself. For a filter such as {@code {a} >> {b}}, the parts {@code {a}} and {@code {b}}
+     * follow, since a matching trace must pass each in some block.
      */
     private final List<String> tests = new ArrayList<>();
 
@@ -76,8 +77,8 @@ final class SplitTraceFilter {
     }
 
     /**
-     * Returns {@code undecided} completed by the list of the traces in several blocks that pass the
-     * filter. Call it after the results of all jobs were added.
+     * Decides which of the traces in several blocks pass the filter, and returns a copy of {@code
+     * undecided} that lists them. Call it after the results of all jobs were added.
      */
     SelectedTraces decide(SelectedTraces undecided, DiagnosisSession session)
             throws InterruptedException {

@@ -44,8 +44,8 @@ public final class StratifiedSampler {
     private static final int TRACES = 1000;
 
     /**
-     * The traces to sample for each error, enough to confirm that it changed. The next constant
-     * does the same for a rare root operation.
+     * The number of traces to sample for each distinct error, which is enough to test whether the
+     * error has become more frequent. The next constant is the number for each root operation.
      */
     private static final int TRACES_PER_ERROR = 30;
 
@@ -64,9 +64,9 @@ public final class StratifiedSampler {
     private static final int LEAST_TRACES = 4;
 
     /**
-     * Traces are sampled in groups, by error or root operation. A sampled trace usually stands for
-     * the size of its group divided by the number drawn. If fewer than this many draws are
-     * expected, that number is too random, and the inverse of the sampling rate is used.
+     * The fewest draws to expect from a group of traces for their weight to be computed from the
+     * actual draws: if 30 of 600 traces were drawn, each stands for 20. With fewer, the number
+     * drawn varies too much by chance, and each trace gets the weight 1 / sampling rate instead.
      */
     private static final int RELIABLE_TRACES = 8;
 

@@ -10,12 +10,12 @@ import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.population.Population;
 
 /**
- * Reports whether traces were sampled before they were stored, as "{@code withThreshold} of {@code
- * traces}".
+ * Tells whether an SDK or a collector sampled the traces before they were stored, in a form such as
+ * "40 of 100 traces". A sampler shows this by a threshold in the span's trace state.
  *
  * @param traces 100, or the number of all traces if there are fewer
- * @param withThreshold how many of these would have a sampling threshold above zero in their trace
- *     state, going by the share of such requests; at least 1 if any service has a threshold
+ * @param withThreshold the share of sampled requests, as a number out of {@code traces}. It is
+ *     rounded up, so it is at least 1 if any service samples
  */
 public record SamplingReport(int traces, long withThreshold) {
     private static final int TRACES = 100;

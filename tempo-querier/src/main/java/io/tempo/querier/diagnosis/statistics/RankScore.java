@@ -16,16 +16,18 @@ public final class RankScore {
     private static final double SUGGESTIVE = 1.645;
 
     /**
-     * The least number of values in each sample. With fewer, or with fewer rare events than {@link
-     * #MIN_EVENTS}, the score is far from normally distributed.
+     * The least number of values that each sample needs for this test to be valid. If the values
+     * count rare events such as errors, {@link #MIN_EVENTS} events are needed too. With fewer, the
+     * score is far from normally distributed.
      */
     public static final int MIN_VALUES = 3;
 
     public static final int MIN_EVENTS = 5;
 
     /**
-     * The correction for multiple tests assumes at least this many tests, which demands a score of
-     * 3.5, because requests are not independent of each other.
+     * The more tests a report makes, the higher a score must be to count as significant. At least
+     * this many tests are assumed, which demands a score of 3.5. That leaves a safety margin,
+     * because requests are not independent of each other.
      */
     private static final int MIN_TESTS = 23;
 
