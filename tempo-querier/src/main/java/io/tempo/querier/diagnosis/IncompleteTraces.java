@@ -52,7 +52,7 @@ public final class IncompleteTraces {
      * Returns whether a trace ended within the last five and a half minutes, so that some of its
      * spans may still wait in a collector with a backlog.
      */
-    public boolean mayLackParts(TraceMatch trace) {
+    public boolean mayLackFragments(TraceMatch trace) {
         return Figures.unixMillis(endNanos(trace)) >= recentMillis - BACKLOG.toMillis();
     }
 

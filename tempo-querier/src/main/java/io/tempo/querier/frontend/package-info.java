@@ -8,8 +8,8 @@
  *   <li>A query: {@code QueryFrontend}, with {@code QuerySession} and {@code Sources}.
  *   <li>Planning and running jobs: {@code QueryRun}, with {@code JobPlanner}, {@code JobQueue} and
  *       {@code ResultCache}.
- *   <li>Merging results: {@code Merger}, with {@code SearchMerger}, {@code SeriesMerger} and
- *       {@code TagMerger}.
+ *   <li>Merging results: {@code Merger}, with {@code SearchMerger}, {@code SeriesMerger} and {@code
+ *       TagMerger}.
  *   <li>A trace by its id: {@code TraceLookup}. Traces in several sources are found and joined by
  *       the package below, {@code split}.
  *   <li>Queries of the diagnosis and the map: {@code DiagnosisQueries}.

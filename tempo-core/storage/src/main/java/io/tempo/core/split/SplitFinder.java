@@ -61,7 +61,7 @@ public final class SplitFinder {
 
     private static final int CONCURRENT_READS = 32;
 
-    private final List<Side> sides = new ArrayList<>();
+    private final List<SourceCursor> cursors = new ArrayList<>();
     private final long maxFragments;
     private final ReadGate gate;
     private final BooleanSupplier cancelled;
@@ -80,7 +80,7 @@ public final class SplitFinder {
     public record Found(List<TraceIds> bySource, boolean isCut, List<Exception> failures) {}
 
     /** One source of the comparison, with its progress and its results. */
-    private static final class Side {
+    private static final class SourceCursor {
         final FragmentSource source;
         final boolean isTarget;
         int runs;
@@ -101,7 +101,7 @@ public final class SplitFinder {
          * The traces that this source shares with each source of a higher rank, collected for the
          * cache.
          */
-        final Map<Side, List<TraceIds>> shared = new HashMap<>();
+        final Map<SourceCursor, List<TraceIds>> shared = new HashMap<>();
 
         /** The split traces of this source, and further sets of them that are not merged in yet. */
         TraceIds split = TraceIds.NONE;
@@ -119,7 +119,7 @@ public final class SplitFinder {
 
         volatile boolean hasFailed;
 
-        Side(FragmentSource source, boolean isTarget) {
+        SourceCursor(FragmentSource source, boolean isTarget) {
             this.source = source;
             this.isTarget = isTarget;
         }
@@ -154,7 +154,7 @@ public final class SplitFinder {
                     : Optional.empty();
         }
 
-        Optional<TraceIds> cachedWith(Side other) {
+        Optional<TraceIds> cachedWith(SourceCursor other) {
             return other.block().flatMap(block -> cached.with(block.identity()));
         }
 
@@ -195,7 +195,7 @@ public final class SplitFinder {
             throws IOException {
         SplitFinder finder = new SplitFinder(maxFragments, gate, cancelled);
         for (int i = 0; i < sources.size(); i++) {
-            finder.sides.add(new Side(sources.get(i), i < targets));
+            finder.cursors.add(new SourceCursor(sources.get(i), i < targets));
         }
         if (sources.size() > 1) {
             finder.compare();
@@ -205,20 +205,21 @@ public final class SplitFinder {
 
     private void compare() throws IOException {
         read(
-                sides,
-                side -> {
-                    side.runs = side.source.runs();
-                    side.cached =
-                            side.source instanceof BlockFragmentSource block
+                cursors,
+                cursor -> {
+                    cursor.runs = cursor.source.runs();
+                    cursor.cached =
+                            cursor.source instanceof BlockFragmentSource block
                                     ? block.shared()
                                     : SharedTraces.UNKNOWN;
                 });
-        List<Side> listed = chooseListed();
+        List<SourceCursor> listed = chooseListed();
         while (fragments <= maxFragments) {
-            while (listed.stream().anyMatch(side -> side.needsRuns(1))) {
+            while (listed.stream().anyMatch(cursor -> cursor.needsRuns(1))) {
                 readAhead();
             }
-            List<Side> open = listed.stream().filter(side -> !side.ids.isEmpty()).toList();
+            List<SourceCursor> open =
+                    listed.stream().filter(cursor -> !cursor.ids.isEmpty()).toList();
             if (open.isEmpty()) {
                 read(failures.isEmpty() && keepsPairs ? listed : List.of(), this::remember);
                 return;
@@ -233,14 +234,14 @@ public final class SplitFinder {
      */
     private void readAhead() throws IOException {
         read(
-                sides.stream().filter(side -> side.needsRuns(2)).toList(),
-                side -> {
-                    if (side.isListed()) {
-                        readRuns(side, side.source::ids).stream()
+                cursors.stream().filter(cursor -> cursor.needsRuns(2)).toList(),
+                cursor -> {
+                    if (cursor.isListed()) {
+                        readRuns(cursor, cursor.source::ids).stream()
                                 .filter(run -> !run.isEmpty())
-                                .forEach(side.ids::add);
+                                .forEach(cursor.ids::add);
                     } else {
-                        side.fingerprints.addAll(readRuns(side, side.source::fingerprints));
+                        cursor.fingerprints.addAll(readRuns(cursor, cursor.source::fingerprints));
                     }
                 });
     }
@@ -249,16 +250,18 @@ public final class SplitFinder {
         T read(int run) throws IOException;
     }
 
-    private <T> Collection<T> readRuns(Side side, RunReader<T> reader) throws IOException {
+    private <T> Collection<T> readRuns(SourceCursor cursor, RunReader<T> reader)
+            throws IOException {
         int end =
                 Math.min(
-                        side.runs, side.nextRun + Math.ceilDiv(CONCURRENT_READS / 2, sides.size()));
+                        cursor.runs,
+                        cursor.nextRun + Math.ceilDiv(CONCURRENT_READS / 2, cursors.size()));
         Map<Integer, T> runs = new ConcurrentSkipListMap<>();
         Concurrently.forEach(
-                IntStream.range(side.nextRun, end).boxed().toList(),
+                IntStream.range(cursor.nextRun, end).boxed().toList(),
                 CONCURRENT_READS,
                 run -> runs.put(run, reader.read(run)));
-        side.nextRun = end;
+        cursor.nextRun = end;
         return runs.values();
     }
 
@@ -266,30 +269,31 @@ public final class SplitFinder {
      * Adds the cached results, and chooses the sources to list: at least one of each pair that
      * includes a target and has no cached result.
      */
-    private List<Side> chooseListed() {
-        List<Side> cheapest =
-                sides.stream()
+    private List<SourceCursor> chooseListed() {
+        List<SourceCursor> cheapest =
+                cursors.stream()
                         .sorted(
                                 Comparator.comparing(
-                                                (Side side) ->
-                                                        !side.isTarget && side.block().isPresent())
-                                        .thenComparingLong(Side::listingCost))
+                                                (SourceCursor cursor) ->
+                                                        !cursor.isTarget
+                                                                && cursor.block().isPresent())
+                                        .thenComparingLong(SourceCursor::listingCost))
                         .toList();
-        List<Side> listed = new ArrayList<>();
+        List<SourceCursor> listed = new ArrayList<>();
         for (int i = 0; i < cheapest.size(); i++) {
-            Side side = cheapest.get(i);
-            for (Side other : cheapest.subList(i + 1, cheapest.size())) {
-                if (side.isTarget || other.isTarget) {
+            SourceCursor cursor = cheapest.get(i);
+            for (SourceCursor other : cheapest.subList(i + 1, cheapest.size())) {
+                if (cursor.isTarget || other.isTarget) {
                     Optional<TraceIds> known =
-                            side.cachedWith(other).or(() -> other.cachedWith(side));
-                    known.ifPresent(traces -> add(side, other, traces));
+                            cursor.cachedWith(other).or(() -> other.cachedWith(cursor));
+                    known.ifPresent(traces -> add(cursor, other, traces));
                     // If a new block is next to targets with cached results, only the new block is
                     // listed.
-                    Side chosen =
-                            side.cached.compared().isEmpty() || !other.cached.compared().isEmpty()
-                                    ? side
+                    SourceCursor chosen =
+                            cursor.cached.compared().isEmpty() || !other.cached.compared().isEmpty()
+                                    ? cursor
                                     : other;
-                    if (known.isEmpty() && !side.isListed() && !other.isListed()) {
+                    if (known.isEmpty() && !cursor.isListed() && !other.isListed()) {
                         chosen.rank = listed.size();
                         listed.add(chosen);
                     }
@@ -300,65 +304,71 @@ public final class SplitFinder {
     }
 
     /** Compares the next range of ids: the lowest ids that the open listed sources have left. */
-    private void compareRange(List<Side> open) throws IOException {
+    private void compareRange(List<SourceCursor> open) throws IOException {
         double total =
                 open.stream()
-                        .mapToDouble(side -> (double) side.runs * side.ids.element().size())
+                        .mapToDouble(cursor -> (double) cursor.runs * cursor.ids.element().size())
                         .sum();
         TraceId last =
                 open.stream()
                         .map(
-                                side -> {
-                                    TraceIds run = side.ids.element();
-                                    int share = (int) (TABLE_IDS / total * side.runs * run.size());
+                                cursor -> {
+                                    TraceIds run = cursor.ids.element();
+                                    int share =
+                                            (int) (TABLE_IDS / total * cursor.runs * run.size());
                                     return run.get(
                                             Math.min(
                                                     run.size() - 1,
-                                                    side.position + Math.max(LEAST_SHARE, share)));
+                                                    cursor.position
+                                                            + Math.max(LEAST_SHARE, share)));
                                 })
                         .min(Comparator.naturalOrder())
                         .orElseThrow();
-        Map<Side, TraceIds> taken = new LinkedHashMap<>();
-        open.forEach(side -> taken.put(side, side.takeUpTo(last)));
+        Map<SourceCursor, TraceIds> taken = new LinkedHashMap<>();
+        open.forEach(cursor -> taken.put(cursor, cursor.takeUpTo(last)));
         taken.values().removeIf(TraceIds::isEmpty);
-        List<Side> owners = List.copyOf(taken.keySet());
+        List<SourceCursor> owners = List.copyOf(taken.keySet());
         IdTable table = new IdTable(List.copyOf(taken.values()));
-        taken.forEach((side, ids) -> probe(table, owners, side, new Fingerprints(ids)));
-        for (Side side : sides) {
-            while (!side.isListed() && (side.needsRuns(1) || !side.fingerprints.isEmpty())) {
-                if (side.fingerprints.isEmpty()) {
+        taken.forEach((cursor, ids) -> probe(table, owners, cursor, new Fingerprints(ids)));
+        for (SourceCursor cursor : cursors) {
+            while (!cursor.isListed() && (cursor.needsRuns(1) || !cursor.fingerprints.isEmpty())) {
+                if (cursor.fingerprints.isEmpty()) {
                     readAhead();
                     continue;
                 }
-                probe(table, owners, side, side.fingerprints.element());
-                if (!side.fingerprints.element().endsBy(last)) {
+                probe(table, owners, cursor, cursor.fingerprints.element());
+                if (!cursor.fingerprints.element().endsBy(last)) {
                     break;
                 }
-                side.fingerprints.remove();
+                cursor.fingerprints.remove();
             }
         }
     }
 
-    private void probe(IdTable table, List<Side> owners, Side other, Fingerprints fingerprints) {
-        Map<Side, List<TraceId>> found = new HashMap<>();
+    private void probe(
+            IdTable table,
+            List<SourceCursor> owners,
+            SourceCursor other,
+            Fingerprints fingerprints) {
+        Map<SourceCursor, List<TraceId>> found = new HashMap<>();
         table.probe(
                 fingerprints,
                 run -> owners.get(run).rank < other.rank,
                 (run, id) ->
                         found.computeIfAbsent(owners.get(run), _ -> new ArrayList<>()).add(id));
         found.forEach(
-                (side, ids) -> {
+                (cursor, ids) -> {
                     TraceIds traces = TraceIds.of(ids);
-                    add(side, other, traces);
-                    keepPair(side, other, traces);
+                    add(cursor, other, traces);
+                    keepPair(cursor, other, traces);
                 });
     }
 
-    private void add(Side side, Side other, TraceIds traces) {
-        if (traces.isEmpty() || !(side.isTarget || other.isTarget)) {
+    private void add(SourceCursor cursor, SourceCursor other, TraceIds traces) {
+        if (traces.isEmpty() || !(cursor.isTarget || other.isTarget)) {
             return;
         }
-        for (Side holder : List.of(side, other)) {
+        for (SourceCursor holder : List.of(cursor, other)) {
             holder.unmerged.add(traces);
             holder.unmergedIds += traces.size();
             if (holder.unmergedIds >= holder.split.size()) {
@@ -367,29 +377,29 @@ public final class SplitFinder {
         }
     }
 
-    private void merge(Side side) {
-        TraceIds before = side.split;
-        side.split = before.union(TraceIds.union(side.unmerged));
-        side.unmerged.clear();
-        side.unmergedIds = 0;
-        fragments += side.split.size() - before.size();
-        gate.beforeDecode(side.split.memoryBytes() - before.memoryBytes());
+    private void merge(SourceCursor cursor) {
+        TraceIds before = cursor.split;
+        cursor.split = before.union(TraceIds.union(cursor.unmerged));
+        cursor.unmerged.clear();
+        cursor.unmergedIds = 0;
+        fragments += cursor.split.size() - before.size();
+        gate.beforeDecode(cursor.split.memoryBytes() - before.memoryBytes());
     }
 
-    private void keepPair(Side side, Side other, TraceIds traces) {
+    private void keepPair(SourceCursor cursor, SourceCursor other, TraceIds traces) {
         pairedIds += traces.size();
         keepsPairs &= pairedIds <= Math.max(FEW_PAIRED_IDS, MAX_PAIRS_PER_PART * fragments);
         if (keepsPairs) {
-            side.shared.computeIfAbsent(other, _ -> new ArrayList<>()).add(traces);
+            cursor.shared.computeIfAbsent(other, _ -> new ArrayList<>()).add(traces);
             gate.beforeDecode(SET_BYTES + traces.memoryBytes());
         }
     }
 
-    private void remember(Side listed) throws IOException {
+    private void remember(SourceCursor listed) throws IOException {
         if (listed.source instanceof BlockFragmentSource source) {
             Map<BlockIdentity, TraceIds> byBlock = new HashMap<>();
             Set<BlockIdentity> compared = new HashSet<>();
-            for (Side other : sides) {
+            for (SourceCursor other : cursors) {
                 if (other.rank > listed.rank && other.source instanceof BlockFragmentSource block) {
                     compared.add(block.meta().identity());
                     if (listed.shared.containsKey(other)) {
@@ -406,7 +416,8 @@ public final class SplitFinder {
      * Runs a read for each of some sources in parallel. A source that fails is recorded in {@link
      * #failures}, and is not read again.
      */
-    private void read(List<Side> some, Concurrently.Work<Side> work) throws IOException {
+    private void read(List<SourceCursor> some, Concurrently.Work<SourceCursor> work)
+            throws IOException {
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("the search for split traces was cancelled");
         }
@@ -414,13 +425,13 @@ public final class SplitFinder {
         Concurrently.forEach(
                 some,
                 CONCURRENT_READS,
-                side -> {
+                cursor -> {
                     try {
-                        if (!side.hasFailed) {
-                            work.run(side);
+                        if (!cursor.hasFailed) {
+                            work.run(cursor);
                         }
                     } catch (IOException | UncheckedIOException e) {
-                        side.hasFailed = true;
+                        cursor.hasFailed = true;
                         failures.add(e);
                     }
                 });
@@ -428,11 +439,11 @@ public final class SplitFinder {
     }
 
     private Found result() {
-        sides.forEach(this::merge);
-        List<TraceIds> bySource = sides.stream().map(side -> side.split).toList();
+        cursors.forEach(this::merge);
+        List<TraceIds> bySource = cursors.stream().map(cursor -> cursor.split).toList();
         boolean isCut = fragments > maxFragments;
         return new Found(
-                isCut ? Collections.nCopies(sides.size(), TraceIds.NONE) : bySource,
+                isCut ? Collections.nCopies(cursors.size(), TraceIds.NONE) : bySource,
                 isCut,
                 failures);
     }

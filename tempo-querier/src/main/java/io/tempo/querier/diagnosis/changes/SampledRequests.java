@@ -112,7 +112,7 @@ final class SampledRequests {
                 operationsOf(drawn, call -> !call.getCallee().isEmpty(), operation);
         Predicate<TraceCall> isOpen = call -> call.getCallee().isEmpty() && call.getFailed() == 0;
         return one ->
-                fragments.mayLackParts(one.trace())
+                fragments.mayLackFragments(one.trace())
                         && one.calls().stream()
                                 .filter(isOpen)
                                 .map(operation)
@@ -133,7 +133,7 @@ final class SampledRequests {
     private Predicate<WeightedTrace> isRest(List<WeightedTrace> drawn) {
         Set<Operation> called = operationsOf(drawn, call -> call.getParent() > 0, Operation::of);
         return one ->
-                fragments.mayLackParts(one.trace())
+                fragments.mayLackFragments(one.trace())
                         && !one.details().request().getName().isEmpty()
                         && called.contains(one.root());
     }

@@ -53,7 +53,7 @@ record RowsQueryType(String wireName, Class<? extends RowsQuery> type, Reader re
                                             in.readVarint(Integer.MAX_VALUE))),
                     new RowsQueryType(
                             "ListSlowRequests.2", ListSlowRequests.class, ListSlowRequests::read),
-                    new RowsQueryType("CountTraces.2", CountTraces.class, CountTraces::read),
+                    new RowsQueryType("CountTraces.3", CountTraces.class, CountTraces::read),
                     new RowsQueryType("CountSpans.2", CountSpans.class, CountSpans::read),
                     new RowsQueryType(
                             "SampleCallTrees.2",

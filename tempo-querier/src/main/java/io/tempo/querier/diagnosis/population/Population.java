@@ -460,8 +460,8 @@ public final class Population {
             warnings.add(
                     "The query relates spans, and was tested on only %s of the traces that are stored"
                                     .formatted(Figures.percent(1 / choice.splitWeight()))
-                            + " in several parts. The figures are estimates, and rare errors may be"
-                            + " missing. Choose a shorter time to see all.");
+                            + " in several blocks. The figures are estimates, and rare errors may"
+                            + " be missing. Choose a shorter time to see all.");
         }
         if (counts != null && counts.errors.isCut()) {
             warnings.add(

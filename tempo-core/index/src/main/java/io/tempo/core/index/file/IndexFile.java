@@ -71,7 +71,7 @@ public final class IndexFile implements Weighed {
     private record PageKey(int headChecksum, String part, int page, Class<?> type) {}
 
     /** The cache key of a page that the head does not list. */
-    private record PlaceKey(int headChecksum, IndexPage page) {}
+    private record PageLocationKey(int headChecksum, IndexPage page) {}
 
     private IndexFile(
             String key,
@@ -248,12 +248,12 @@ public final class IndexFile implements Weighed {
 
     /** A page that {@link #keep} has cached; null if it is not there. */
     public StoredPage kept(IndexPage page) {
-        return cache.find(key, new PlaceKey(headChecksum, page), StoredPage.class);
+        return cache.find(key, new PageLocationKey(headChecksum, page), StoredPage.class);
     }
 
     /** Caches a copy of a page that was {@linkplain #fetch fetched}. */
     public void keep(IndexPage page, StoredPage stored) throws IOException {
-        cache.get(key, new PlaceKey(headChecksum, page), StoredPage.class, stored::copy);
+        cache.get(key, new PageLocationKey(headChecksum, page), StoredPage.class, stored::copy);
     }
 
     /** What a decoder makes of a page. It is cached under its type. */
