@@ -4,6 +4,7 @@ import io.tempo.core.index.tracerows.SeriesKey;
 import io.tempo.core.names.Operations;
 import io.tempo.core.names.Services;
 import io.tempo.querier.diagnosis.Figures;
+import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.changes.BadCalls;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.count.Count;
@@ -13,6 +14,7 @@ import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 import io.tempo.querier.diagnosis.population.Population;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
@@ -74,6 +76,13 @@ final class IncidentDescriber {
     private List<ErrorImpact.Field> shared = List.of();
     private long firstMillis;
     private long lastMillis;
+
+    /**
+     * The error groups of whole traces, except noise; null until {@link #errorGroups} is called.
+     */
+    private List<ErrorReport.Group> errorGroups;
+
+    private Set<String> groupIds = Set.of();
 
     /**
      * Creates a describer. {@code population} must hold the queried traces in the time of the
@@ -197,24 +206,18 @@ final class IncidentDescriber {
     }
 
     private boolean describeErrors() throws InterruptedException {
-        List<ErrorReport.Group> all =
-                ErrorGroups.groupsOf(population).stream().filter(group -> !group.noise()).toList();
-        List<Anomaly> anomalies =
-                fault.anomalies().stream()
-                        .filter(anomaly -> anomaly.kind() == detected.kind())
-                        .toList();
-        Set<String> ids = all.stream().map(ErrorReport.Group::id).collect(Collectors.toSet());
+        List<Anomaly> anomalies = new ArrayList<>();
+        for (Anomaly anomaly : fault.anomalies()) {
+            if (anomaly.kind() == detected.kind() && isConfirmed(anomaly)) {
+                anomalies.add(anomaly);
+            }
+        }
         List<ErrorReport.Group> groups =
-                all.stream()
+                errorGroups().stream()
                         .filter(
                                 group ->
                                         anomalies.stream()
-                                                .anyMatch(
-                                                        anomaly ->
-                                                                isOf(
-                                                                        group,
-                                                                        anomaly.subject(),
-                                                                        ids)))
+                                                .anyMatch(one -> isOf(group, one.subject())))
                         .toList();
         requests =
                 Math.max(
@@ -240,7 +243,7 @@ final class IncidentDescriber {
         }
         ErrorReport.Group first =
                 groups.stream()
-                        .filter(group -> isOf(group, cause.subject(), ids))
+                        .filter(group -> isOf(group, cause.subject()))
                         .findFirst()
                         .orElse(groups.getFirst());
         hasFailed = 2.0 * groups.stream().mapToLong(ErrorReport.Group::failed).sum() > requests;
@@ -274,14 +277,53 @@ final class IncidentDescriber {
         return true;
     }
 
+    private List<ErrorReport.Group> errorGroups() throws InterruptedException {
+        if (errorGroups == null) {
+            errorGroups =
+                    ErrorGroups.groupsOf(population).stream()
+                            .filter(group -> !group.noise())
+                            .toList();
+            groupIds = errorGroups.stream().map(ErrorReport.Group::id).collect(Collectors.toSet());
+        }
+        return errorGroups;
+    }
+
+    /**
+     * Returns whether whole traces have the error of an anomaly. If no group has the error's id,
+     * the groups that resemble it must have {@link #CONFIRMED_SHARE} of its errors, so that a rare
+     * unrelated error confirms nothing. With a filter, one request is enough, since the series may
+     * count traces that the filter leaves out.
+     */
+    private boolean isConfirmed(Anomaly anomaly) throws InterruptedException {
+        long confirmed =
+                errorGroups().stream()
+                        .filter(group -> isOf(group, anomaly.subject()))
+                        .mapToLong(ErrorReport.Group::requests)
+                        .sum();
+        Selection time = population.selection();
+        if (confirmed == 0
+                || groupIds.contains(anomaly.subject().error())
+                || !time.isEverything()) {
+            return confirmed > 0;
+        }
+        TimeGrid grid = detected.series().grid();
+        RequestSums inFragments =
+                detected.series()
+                        .sum(anomaly.buckets().keySet())
+                        .between(
+                                grid.stepOf(time.startSeconds()),
+                                grid.stepOf(time.endSeconds()) + 1);
+        return confirmed >= CONFIRMED_SHARE * inFragments.requests();
+    }
+
     /**
      * Returns whether an error group is about the same error as the time series {@code subject}.
      * Normally both have the same error id. But a series is computed from single blocks and a group
-     * from whole traces, so the ids can differ. If no group has the series' id ({@code ids} has
-     * those of all groups), services and operations are compared instead.
+     * from whole traces, so the ids can differ. If no group has the series' id, services and
+     * operations are compared instead.
      */
-    private static boolean isOf(ErrorReport.Group group, SeriesKey subject, Set<String> ids) {
-        if (ids.contains(subject.error())) {
+    private boolean isOf(ErrorReport.Group group, SeriesKey subject) {
+        if (groupIds.contains(subject.error())) {
             return group.id().equals(subject.error());
         }
         return Services.isShownAs(subject.service(), group.service())
@@ -381,11 +423,12 @@ final class IncidentDescriber {
     /**
      * Describes the consequences of the fault: a route that is even slower than the incident's own
      * number says, and the worst anomaly of each other service or dependency, unless it only
-     * repeats the cause.
+     * repeats the cause, or is an error that whole traces do not confirm.
      */
-    private List<String> consequences() {
-        Set<CallGraph.Node> told = new HashSet<>(List.of(fault.graph().suspectOf(cause.subject())));
-        Stream<String> others =
+    private List<String> consequences() throws InterruptedException {
+        List<String> lines = new ArrayList<>();
+        fault.slowerThan(measured).map(wording::slowerRoute).ifPresent(lines::add);
+        List<Anomaly> others =
                 Arrays.stream(Anomaly.Kind.values())
                         .flatMap(one -> fault.worstOfEachSubject(one).stream())
                         .filter(
@@ -399,10 +442,17 @@ final class IncidentDescriber {
                                                 || !anomaly.subject()
                                                         .service()
                                                         .equals(cause.subject().service()))
-                        .filter(anomaly -> told.add(fault.graph().suspectOf(anomaly.subject())))
-                        .map(anomaly -> wording.consequence(fault.inOneRoute(anomaly)));
-        return Stream.concat(fault.slowerThan(measured).map(wording::slowerRoute).stream(), others)
-                .limit(MAX_CONSEQUENCES)
-                .toList();
+                        .toList();
+        Set<CallGraph.Node> told = new HashSet<>(List.of(fault.graph().suspectOf(cause.subject())));
+        for (Anomaly anomaly : others) {
+            CallGraph.Node suspect = fault.graph().suspectOf(anomaly.subject());
+            if (lines.size() < MAX_CONSEQUENCES
+                    && !told.contains(suspect)
+                    && (!anomaly.kind().isError() || isConfirmed(anomaly))) {
+                told.add(suspect);
+                lines.add(wording.consequence(fault.inOneRoute(anomaly)));
+            }
+        }
+        return List.copyOf(lines);
     }
 }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.within;
 import com.google.common.collect.Collections2;
 import com.google.common.collect.Iterables;
 
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.Selection;
@@ -337,6 +338,94 @@ class IncidentProperties {
                             : 0;
                 });
         assertThat(inTwentyMinutes(source)).isEmpty();
+    }
+
+    @Example
+    void aCallerThatPassesAnErrorOnIsNoConsequenceWhileTracesAreSplit() throws Exception {
+        Call insert = client("orders", 2).with("db.system", "postgresql");
+        for (int end : new int[] {15, 20}) {
+            SpanSource source = new SpanSource();
+            for (int minute = 0; minute < 20; minute++) {
+                boolean isDown = minute >= 10 && minute < end;
+                String passedOn = isDown ? "500" : "";
+                Call orders =
+                        server("orders", 5, insert.failing(isDown ? "connection refused" : ""))
+                                .failing(passedOn);
+                Call call = client("web", 1, orders).with("server.address", "orders");
+                source.add(
+                        1200 + 60 * minute,
+                        30,
+                        server("web", 5, call.failing(passedOn)).failing(passedOn));
+            }
+            // One real error in the same operation must not confirm all the apparent ones.
+            source.add(1900, 1, server("web", 5, client("web", 1).failing("reset")).failing("500"));
+            List<Incident> whole = inTwentyMinutes(source);
+            List<Incident> split = inTwentyMinutes(withLateSpans(source, "orders"));
+
+            assertThat(whole)
+                    .singleElement()
+                    .extracting(Incident::consequences)
+                    .isEqualTo(List.of());
+            assertThat(split).isEqualTo(whole);
+        }
+    }
+
+    @Example
+    void aCallerWithAnErrorOfItsOwnIsAConsequenceWhileTracesAreSplit() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            boolean isDown = minute >= 10 && minute < 15;
+            Call orders = server("orders", 5).failing(isDown ? "locked" : "");
+            Call call = client("web", 1, orders).with("server.address", "orders");
+            String passedOn = isDown ? "500" : "";
+            source.add(
+                            1200 + 60 * minute,
+                            30,
+                            server("web", 5, call.failing(passedOn)).failing(passedOn))
+                    .add(
+                            1200 + 60 * minute,
+                            15,
+                            server("web", 5).named("GET /").failing(isDown ? "no threads" : ""));
+        }
+        List<Incident> whole = inTwentyMinutes(source);
+
+        assertThat(whole)
+                .flatExtracting(Incident::consequences)
+                .containsExactly("web fails: 0% → 100% of GET / in web");
+        assertThat(inTwentyMinutes(withLateSpans(source, "orders"))).isEqualTo(whole);
+    }
+
+    @Example
+    void errorsThatAreOnlyPassedOnAreNoOngoingIncident() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            String passedOn = minute >= 10 ? "500" : "";
+            Call orders = server("orders", 5).failing(minute >= 10 ? "locked" : "");
+            Call call = client("web", 1, orders).with("server.address", "gateway");
+            source.add(
+                    1200 + 60 * minute,
+                    30,
+                    server("web", 5, call.failing(passedOn)).failing(passedOn));
+        }
+        source.add(1900, 1, server("web", 5, client("web", 1).failing("reset")).failing("500"));
+        // No fragment shows that web calls orders, so their errors seem unrelated.
+        source.inBlocks(one -> serviceOf(one).equals("orders") ? 1 : 0);
+
+        assertThat(inTwentyMinutes(source)).extracting(Incident::service).containsExactly("orders");
+    }
+
+    private static String serviceOf(ResourceSpans spans) {
+        return spans.getResource().getAttributes(0).getValue().getStringValue();
+    }
+
+    /** Moves the spans of a service to a second block, in a third of the traces. */
+    private static SpanSource withLateSpans(SpanSource source, String service) {
+        return source.inBlocks(
+                one -> {
+                    Span span = one.getScopeSpans(0).getSpans(0);
+                    long second = TimeUnit.NANOSECONDS.toSeconds(span.getStartTimeUnixNano());
+                    return serviceOf(one).equals(service) && second % 3 == 0 ? 1 : 0;
+                });
     }
 
     @Example
