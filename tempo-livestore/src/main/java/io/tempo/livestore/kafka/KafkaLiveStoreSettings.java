@@ -56,6 +56,14 @@ record KafkaLiveStoreSettings(
     private static final int FETCH_BYTES = 50 << 20;
 
     /**
+     * A broker collects records until it has this many bytes, or for {@link #FETCH_WAIT_MILLIS}.
+     * Otherwise each batch of each distributor costs a fetch, which is dearer than its records.
+     */
+    private static final int LEAST_FETCH_BYTES = 256 << 10;
+
+    private static final int FETCH_WAIT_MILLIS = 100;
+
+    /**
      * What the client keeps in memory of all partitions, compressed: of those that are paused it
      * keeps what it has fetched, and goes on fetching others.
      */
@@ -108,6 +116,8 @@ record KafkaLiveStoreSettings(
         int session = Math.toIntExact(sessionTimeout.toMillis());
         map.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, session);
         map.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, Math.min(3_000, session / 3));
+        map.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, LEAST_FETCH_BYTES);
+        map.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, FETCH_WAIT_MILLIS);
         map.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
         map.put(
                 ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
