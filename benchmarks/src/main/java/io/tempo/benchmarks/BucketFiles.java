@@ -24,15 +24,22 @@ final class BucketFiles {
         Files.deleteIfExists(blocks.resolve("backend-scheduler.json"));
     }
 
+    /** Prints how many blocks were written, and how many of them merges have replaced. */
+    static void printMerges(Path blocks) {
+        List<File> data =
+                files(blocks).stream().filter(file -> file.getName().endsWith(".parquet")).toList();
+        System.out.printf(
+                "%d blocks were written; merges have replaced %d%n",
+                data.size(), data.stream().filter(BucketFiles::isReplaced).count());
+    }
+
+    private static boolean isReplaced(File ofBlock) {
+        return new File(ofBlock.getParent(), BlockStore.COMPACTED_META).exists();
+    }
+
     /** Prints the bytes a span of the blocks that no merge has replaced. */
     static void printSizes(Path blocks, long spans) {
-        List<File> live =
-                files(blocks).stream()
-                        .filter(
-                                file ->
-                                        !new File(file.getParent(), BlockStore.COMPACTED_META)
-                                                .exists())
-                        .toList();
+        List<File> live = files(blocks).stream().filter(file -> !isReplaced(file)).toList();
         long data = bytes(live, ".parquet") / Math.max(1, spans);
         long indexes = bytes(live, ".idx") / Math.max(1, spans);
         System.out.printf(

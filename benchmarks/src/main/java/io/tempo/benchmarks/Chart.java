@@ -158,15 +158,16 @@ final class Chart implements Callable<Integer> {
 
     /** Two bars for each figure that both servers have. */
     static String svg(List<String> names, ServerFigures first, ServerFigures second) {
+        String load = loadOf(first, second);
         List<Panel> panels = new ArrayList<>();
         panels.add(
                 new Panel(
-                        "CPU time for a million spans",
+                        "CPU time for a million spans" + load,
                         "s",
                         List.of(first.cpuSeconds(), second.cpuSeconds())));
         panels.add(
                 new Panel(
-                        "Peak memory",
+                        "Peak memory" + load,
                         "MiB",
                         List.of((double) first.peakMegabytes(), (double) second.peakMegabytes())));
         for (Phase phase : phases(first, second)) {
@@ -195,6 +196,20 @@ final class Chart implements Callable<Integer> {
             svg.append(draw(panels.get(i), names, i % 2 * PANEL_WIDTH, i / 2 * PANEL_HEIGHT));
         }
         return svg + "</svg>\n";
+    }
+
+    /** Names the rate of spans, rounded to two digits; "" unless both servers took the same. */
+    private static String loadOf(ServerFigures first, ServerFigures second) {
+        List<Long> rates =
+                Stream.of(first, second)
+                        .map(
+                                one ->
+                                        BigDecimal.valueOf(one.rate())
+                                                .round(new MathContext(2))
+                                                .longValue())
+                        .distinct()
+                        .toList();
+        return rates.size() == 1 ? ", at %s spans/s".formatted(number(rates.getFirst())) : "";
     }
 
     private static String draw(Panel panel, List<String> names, int left, int top) {

@@ -45,6 +45,9 @@ final class LiveIncident implements Callable<Integer> {
     private static final int HOUR_SECONDS = 3600;
     private static final int REPORT_SECONDS = 300;
 
+    /** Continues the section {@code backend_scheduler}, with which the other settings end. */
+    private static final String MERGING = "  provider: {compaction: {max_input_blocks: %d}}\n";
+
     @Parameters(paramLabel = "COMMAND", arity = "0..*", description = "the server's, after --")
     private List<String> command = List.of();
 
@@ -98,6 +101,13 @@ final class LiveIncident implements Callable<Integer> {
                     "runs the command once for each component, beside a broker, and prints the"
                             + " cost of each")
     private boolean components;
+
+    @Option(
+            names = "--merge-every",
+            paramLabel = "BLOCKS",
+            description =
+                    "sets max_input_blocks of one process, so that it merges within a short run")
+    private int mergedBlocks;
 
     @Mixin private ClusterOptions clusterOptions = new ClusterOptions();
 
@@ -170,8 +180,9 @@ final class LiveIncident implements Callable<Integer> {
 
     private void runServer(Path folder, SlowBucket bucket, Path blocks)
             throws IOException, InterruptedException, ExecutionException {
-        try (ServerSetup setup =
-                        ServerSetup.inBucket(command, folder, bucket, IngestCost.SETTINGS, false);
+        String settings =
+                IngestCost.SETTINGS + (mergedBlocks > 0 ? MERGING.formatted(mergedBlocks) : "");
+        try (ServerSetup setup = ServerSetup.inBucket(command, folder, bucket, settings, false);
                 MeasuredServer server = setup.start()) {
             usage = () -> Usage.of(server, bucket);
             peakMegabytes = server::peakMegabytes;
@@ -212,6 +223,7 @@ final class LiveIncident implements Callable<Integer> {
             System.out.printf("settled with %.0f CPU seconds%n", cpu - reported.cpuSeconds());
             BucketFiles.printSizes(blocks, spans);
         }
+        BucketFiles.printMerges(blocks);
         System.out.printf("peak resident memory %d MiB%n", peakMegabytes.getAsLong());
     }
 

@@ -74,7 +74,8 @@ final class ChartTest {
                         .getElementsByTagName("rect");
         assertThat(bars.getLength()).isEqualTo(6);
         assertThat(svg)
-                .containsSubsequence("width=\"48\"", "10 s", "width=\"190\"", "40 s", "1,000 MiB");
+                .containsSubsequence("width=\"48\"", "10 s", "width=\"190\"", "40 s", "1,000 MiB")
+                .contains("Peak memory, at 100 spans/s");
     }
 
     @Test
