@@ -253,10 +253,7 @@ public final class Operations {
     }
 
     private int statement(int span) {
-        int system = systems.applyAsInt(span);
-        return switch (system == NONE
-                ? Systems.Language.UNKNOWN
-                : Systems.languageOf(names.text(system))) {
+        return switch (Systems.languageOf(names.text(systems.applyAsInt(span)))) {
             case SQL -> statements.applyAsInt(span);
             case OTHER -> NONE;
             case UNKNOWN -> statementsByWords.applyAsInt(span);

@@ -140,9 +140,8 @@ final class Systems {
     }
 
     static Language languageOf(String system) {
-        return BY_SPELLING.containsKey(system)
-                ? BY_SPELLING.get(system).language
-                : Language.UNKNOWN;
+        Known known = BY_SPELLING.get(system);
+        return known == null ? Language.UNKNOWN : known.language;
     }
 
     /**

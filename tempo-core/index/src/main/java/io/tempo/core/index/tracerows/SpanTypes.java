@@ -20,10 +20,8 @@ import io.tempo.core.traceql.SpanKind;
 import io.tempo.core.traceql.Status;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Stream;
@@ -52,9 +50,9 @@ final class SpanTypes {
     private final IntUnaryOperator polls;
     private final int[] resources;
     private final List<Deployment> deployments;
-    private final Map<Integer, Double> adjustedCounts = new HashMap<>();
-    private int lastState = -1;
-    private double lastCount;
+
+    /** The adjusted count of each distinct trace state; 0 until it is needed. */
+    private final double[] adjustedCounts;
 
     SpanTypes(TraceTable table) {
         parents = ParentResolver.parentsOf(table);
@@ -69,6 +67,7 @@ final class SpanTypes {
         targets = calls.targets();
         callOutcomes = calls.outcomes();
         traceStates = table.strings(StringField.SPAN_TRACE_STATE);
+        adjustedCounts = new double[traceStates.strings().size()];
         List<String> codes =
                 Stream.concat(Conventions.HTTP_STATUS.stream(), Conventions.RPC_STATUS.stream())
                         .toList();
@@ -181,11 +180,11 @@ final class SpanTypes {
     }
 
     private double adjustedCount(int span) {
-        if (traceStates.ids()[span] != lastState) {
-            lastState = traceStates.ids()[span];
-            lastCount = adjustedCounts.computeIfAbsent(lastState, this::countOfState);
+        int state = traceStates.ids()[span];
+        if (adjustedCounts[state] == 0) {
+            adjustedCounts[state] = countOfState(state);
         }
-        return lastCount;
+        return adjustedCounts[state];
     }
 
     private double countOfState(int state) {
