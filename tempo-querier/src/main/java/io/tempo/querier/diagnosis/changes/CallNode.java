@@ -32,11 +32,13 @@ final class CallNode {
     private final Operation operation;
     private final CallNode parent;
     private final CallNode root;
-    private final Map<Operation, CallNode> children = new LinkedHashMap<>();
-    private final List<Visit> current = new ArrayList<>();
-    private final List<Visit> baseline = new ArrayList<>();
-    private final List<Visit> allCurrent = new ArrayList<>();
-    private final List<Visit> allBaseline = new ArrayList<>();
+
+    // In a large system most nodes have one visit and at most one child, so all begin small.
+    private final Map<Operation, CallNode> children = LinkedHashMap.newLinkedHashMap(1);
+    private final List<Visit> current = new ArrayList<>(0);
+    private final List<Visit> baseline = new ArrayList<>(0);
+    private final List<Visit> allCurrent = new ArrayList<>(0);
+    private final List<Visit> allBaseline = new ArrayList<>(0);
     private List<CallNode> members = List.of(this);
 
     /** Creates a node that no trace has reached yet. {@code parent} is null for a root. */

@@ -5,6 +5,7 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import com.google.common.collect.SetMultimap;
 
 import io.tempo.core.calls.CallTarget;
@@ -21,6 +22,7 @@ import io.tempo.querier.diagnosis.WeightedTrace;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -210,14 +212,19 @@ final class CallTree {
         while (!pending.isEmpty()) {
             CallNode node = pending.pop();
             order.add(node);
-            node.children().stream()
-                    .map(child -> Map.entry(child, typicalStart(child)))
-                    .sorted(Map.Entry.comparingByValue())
-                    .toList()
-                    .reversed()
-                    .forEach(child -> pending.push(child.getKey()));
+            byStart(node.children()).reversed().forEach(pending::push);
         }
         return order;
+    }
+
+    private static List<CallNode> byStart(Collection<CallNode> siblings) {
+        if (siblings.size() < 2) {
+            return List.copyOf(siblings);
+        }
+        List<Map.Entry<CallNode, Double>> starts = new ArrayList<>(siblings.size());
+        siblings.forEach(node -> starts.add(Map.entry(node, typicalStart(node))));
+        starts.sort(Map.Entry.comparingByValue());
+        return Lists.transform(starts, Map.Entry::getKey);
     }
 
     private static double typicalStart(CallNode node) {

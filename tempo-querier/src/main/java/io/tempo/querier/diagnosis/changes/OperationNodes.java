@@ -3,6 +3,8 @@ package io.tempo.querier.diagnosis.changes;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
+import com.google.common.collect.ImmutableList;
+
 import io.tempo.querier.diagnosis.Figures;
 import io.tempo.querier.diagnosis.Operation;
 
@@ -26,11 +28,14 @@ import java.util.function.ToDoubleFunction;
 record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
 
     OperationNodes {
-        nodes = nodes.stream().sorted(Comparator.comparingInt(n -> -n.requests(CURRENT))).toList();
+        nodes =
+                ImmutableList.sortedCopyOf(
+                        Comparator.comparingInt(node -> -node.requests(CURRENT)), nodes);
     }
 
     OperationNodes where(Predicate<CallNode> wanted) {
-        return new OperationNodes(nodes.stream().filter(wanted).toList(), allRequests, tests);
+        List<CallNode> kept = new ArrayList<>(nodes);
+        return kept.removeIf(wanted.negate()) ? new OperationNodes(kept, allRequests, tests) : this;
     }
 
     /**

@@ -56,8 +56,8 @@ final class RewrittenSql {
     }
 
     private void pair(SetMultimap<Place, Query> now, SetMultimap<Place, Query> before) {
-        Set<Query> remaining = Set.copyOf(now.values());
-        for (Place place : before.keySet()) {
+        Set<Query> remaining = new HashSet<>(now.values());
+        for (Place place : Sets.intersection(before.keySet(), now.keySet())) {
             Set<Query> lost = Sets.difference(before.get(place), remaining);
             Set<Query> gained = Sets.difference(now.get(place), before.get(place));
             if (lost.size() == 1 && gained.size() == 1) {
