@@ -2,9 +2,13 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.index.file.IndexCache;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.tracerows.RowsPart;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
+import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.SharedBroker;
 
@@ -17,17 +21,16 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 import java.io.IOException;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -45,7 +48,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 @Timeout(1800)
 final class UpgradeTest {
 
-    private static final int INDEX_VERSION = 2;
     private static final int PAUSE_MILLIS = 90;
     private static final int CONNECTIONS = 16;
 
@@ -129,7 +131,7 @@ final class UpgradeTest {
         members.forEach(Member::awaitReady);
         sendMinute(receivers, 0);
         Eventually.passes("all spans have arrived", () -> checkSpans(frontend));
-        Eventually.value("there is an index", this::indexVersions, all -> !all.isEmpty());
+        Eventually.value("there is an index", this::areIndexesCurrent, all -> !all.isEmpty());
 
         FutureTask<Void> load = startLoad(receivers);
         for (Member member : members) {
@@ -145,14 +147,14 @@ final class UpgradeTest {
         }
         sending = false;
         // On a busy machine this takes longer than Eventually waits.
-        List<Integer> versions;
+        List<Boolean> current;
         do {
             Thread.sleep(2_000);
-            versions = indexVersions();
+            current = areIndexesCurrent();
             sent.getFirst().checkSpans(frontend.client);
             sent.getFirst().checkPages(frontend.client);
-            System.out.println("the pages are right with indexes of versions " + versions);
-        } while (!Set.copyOf(versions).equals(Set.of(INDEX_VERSION)));
+            System.out.println("the pages are right; indexes are current: " + current);
+        } while (current.isEmpty() || current.contains(false));
         finish(load, frontend);
         for (SplitOrders orders : sent) {
             orders.checkPages(frontend.client);
@@ -165,7 +167,7 @@ final class UpgradeTest {
                 sent.getFirst().checkSpans(frontend.client);
             }
             finish(load, frontend);
-            System.out.println("went back, to indexes of versions " + indexVersions());
+            System.out.println("went back; indexes are of the new version: " + areIndexesCurrent());
         }
     }
 
@@ -234,8 +236,8 @@ final class UpgradeTest {
                 });
     }
 
-    /** Of the indexes of live blocks. */
-    private List<Integer> indexVersions() {
+    /** For the index of each live block, whether it has the parts that this version writes. */
+    private List<Boolean> areIndexesCurrent() {
         List<String> keys =
                 s3.client().listObjectsV2Paginator(list -> list.bucket(bucket)).contents().stream()
                         .map(S3Object::key)
@@ -243,10 +245,20 @@ final class UpgradeTest {
         return keys.stream()
                 .filter(key -> key.endsWith("/spans.idx"))
                 .filter(key -> keys.contains(key.replace("spans.idx", "meta.json")))
-                .map(key -> s3.client().getObjectAsBytes(get -> get.bucket(bucket).key(key)))
-                .map(index -> index.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN))
-                .map(index -> index.getInt(index.limit() - 8))
+                .map(this::isCurrent)
                 .toList();
+    }
+
+    private boolean isCurrent(String key) {
+        try (MemoryObjectStore copy = new MemoryObjectStore()) {
+            copy.put(
+                    key,
+                    s3.client().getObjectAsBytes(get -> get.bucket(bucket).key(key)).asByteArray());
+            return RowsPart.isIn(IndexFile.open(key, copy.open(key), new IndexCache(0)));
+        } catch (IOException | NoSuchKeyException e) {
+            // The file has an earlier version, or was just deleted to be made again.
+            return false;
+        }
     }
 
     /** A process that keeps its ports, its folder and its configuration. */
