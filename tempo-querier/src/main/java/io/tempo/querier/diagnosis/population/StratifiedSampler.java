@@ -118,6 +118,11 @@ public final class StratifiedSampler {
                                     Comparator.comparingDouble((Long one) -> -counts.get(one))
                                             .thenComparing(one -> one))
                             .toList();
+            // Among thousands of errors, a few more traces for some would confirm nothing.
+            // Those whose counts have changed are favoured below.
+            if (withErrors && strata.size() > FURTHER_TRACES) {
+                continue;
+            }
             int most = withErrors ? TRACES_PER_ERROR : TRACES_PER_ROOT;
             int each = Math.clamp(FURTHER_TRACES / Math.max(1, strata.size()), LEAST_TRACES, most);
             strata.stream()
