@@ -8,8 +8,8 @@ import java.util.List;
 final class HandledExceptions {
 
     /**
-     * The most logged exceptions, and the most failed spans, that are compared. This bounds the
-     * work for a trace with very many errors.
+     * At most this many logged exceptions are compared with at most as many failed spans. This
+     * bounds the work for a trace with very many errors.
      */
     private static final int MAX_COMPARED = 200;
 

@@ -16,8 +16,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Computes the {@link Verdict}s of the traces of one table, which may hold only some spans of each
- * trace. Not thread-safe.
+ * Finds where the errors of a trace began, and whether they failed its request; the result is a
+ * {@link Verdict}. It reads one table of spans, which may hold only some spans of each trace. Not
+ * thread-safe.
  */
 public final class Verdicts {
     /**

@@ -50,7 +50,10 @@ public final class NameList {
         return texts.get(id);
     }
 
-    /** All texts by id, including those that are only pieces of names. */
+    /**
+     * Returns the text of each id. These are the finished names, such as "GET /cart", and also the
+     * values that they were made of, such as "GET".
+     */
     public ByteStrings strings() {
         return ByteStrings.of(texts.toArray(String[]::new));
     }

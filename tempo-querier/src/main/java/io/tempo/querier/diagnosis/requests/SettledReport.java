@@ -18,8 +18,9 @@ import java.util.LongSummaryStatistics;
  */
 public record SettledReport(boolean busy, long endUnixMs) {
     /**
-     * A server is busy if more spans than this are in memory without the summaries that a diagnosis
-     * counts. For fewer, the summaries can be built in a fraction of a second.
+     * If more recent spans than this are not indexed yet, the pages of the web UI end their time
+     * range before these spans, instead of waiting for them. Fewer can be indexed in a fraction of
+     * a second.
      */
     private static final long BUSY_SPANS = 100_000;
 
