@@ -75,7 +75,8 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
             // The operation is new, or it is a SQL statement, for which only the errors are
             // counted.
             double score = counted.scoreByRequests(counted.origins(), perEvent);
-            return sampled.filter(
+            return sampled.filter(one -> !one.areMissedByBaseline(counted))
+                    .filter(
                             one ->
                                     one.isConfirmed()
                                             || (one.exceeds(score, operation.tests())
@@ -100,6 +101,15 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
      */
     private boolean exceeds(double score, int tests) {
         return (areMore() ? score : -score) >= RankScore.significant(tests);
+    }
+
+    /**
+     * Returns whether the errors only look new because the baseline's sample drew none of them,
+     * while the counts show that they were about as frequent then.
+     */
+    private boolean areMissedByBaseline(Calls counted) {
+        Both origins = counted.origins();
+        return before == 0 && MIN_FACTOR * counted.exposure() * origins.before() > origins.now();
     }
 
     private static boolean hasSuccesses(OperationNodes nodes) {

@@ -531,4 +531,58 @@ class ChangesTest {
         }
         assertThat(findings(source)).isEmpty();
     }
+
+    /** Returns traces in which 1,300 operations each fail once in each given period. */
+    private static SpanSource withManyErrors(long... seconds) {
+        SpanSource source = new SpanSource();
+        for (long second : seconds) {
+            source.add(second, 5000, server("web", 5));
+            for (int i = 0; i < 1300; i++) {
+                Call step = server("jobs-" + i % 50, 5).named("step-" + i / 50).failing("busy");
+                source.add(second, 1, server("web", 5, step).named("job").failing("500"));
+            }
+        }
+        return source;
+    }
+
+    @Test
+    void ofOverAThousandErrorsOnlyTheChangedOnesAreOversampled() throws Exception {
+        Call pay = server("web", 5).named("pay");
+        SpanSource source =
+                withManyErrors(BEFORE, NOW)
+                        .add(BEFORE, 60, pay)
+                        .add(NOW, 40, pay)
+                        .add(NOW, 20, pay.failing("sealed"));
+        ChangeReport report =
+                source.ask(
+                        traces ->
+                                SpanSource.changes(
+                                        traces,
+                                        Selection.of("", NOW, NOW + 99),
+                                        Selection.of("", BEFORE, BEFORE + 99),
+                                        false));
+        assertThat(report.findings())
+                .map(ChangeReport.Finding::text)
+                .containsExactly("web pay: 0% → 33% failed");
+        // The uniform sample has about 1,000 traces. Oversampling 300 errors would add 250.
+        assertThat(report.baseline().sample().traces()).isBetween(900, 1130);
+    }
+
+    @Test
+    void statementsThatFailAsAlwaysAreNoFindingIfOnlyOneSampleHasThem() throws Exception {
+        SpanSource source = withManyErrors(BEFORE).add(NOW, 5000, server("web", 5));
+        for (char table = 'a'; table <= 'z'; table++) {
+            Call query = query(5, "SELECT id FROM " + table).failing("locked");
+            Call route = server("web", 5, query).named("route-" + table).failing("500");
+            source.add(NOW, 6, route);
+            if (table != 'z') {
+                source.add(BEFORE, 6, route);
+            }
+        }
+        assertThat(findings(source))
+                .filteredOn(text -> text.contains("SELECT"))
+                .singleElement()
+                .asString()
+                .contains("FROM z", "new, 100% failed");
+    }
 }
