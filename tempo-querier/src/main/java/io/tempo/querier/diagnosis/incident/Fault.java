@@ -323,11 +323,33 @@ final class Fault {
         SeriesKey cause = cause(worst().kind()).subject();
         boolean isOnly =
                 worst().kind() == Anomaly.Kind.SILENCE
-                        && main().filter(one -> one.isOver() == worst().isOver())
-                                .map(Anomaly::subject)
-                                .filter(subject -> subject.service().equals(cause.service()))
-                                .allMatch(subject -> subject.route().equals(cause.route()));
+                        && mainOf(cause.service())
+                                .allMatch(one -> one.subject().route().equals(cause.route()));
         return isOnly ? cause.route() : "";
+    }
+
+    /**
+     * Returns the stops in traffic of which the incident's title speaks: its cause and, if that is
+     * a consumer, the other consumers of the service that stopped with it.
+     */
+    List<Anomaly> silences() {
+        Anomaly cause = cause(worst().kind());
+        Predicate<Anomaly> isConsumer = one -> one.subject().kind() != SeriesKey.Kind.REQUESTS;
+        return isConsumer.test(cause)
+                ? Stream.concat(
+                                Stream.of(cause),
+                                mainOf(cause.subject().service()).filter(isConsumer))
+                        .distinct()
+                        .toList()
+                : List.of(cause);
+    }
+
+    /** Returns a service's {@link #main} anomalies that are over, or go on, as the worst does. */
+    private Stream<Anomaly> mainOf(String service) {
+        return main().filter(
+                        one ->
+                                one.isOver() == worst().isOver()
+                                        && one.subject().service().equals(service));
     }
 
     /**

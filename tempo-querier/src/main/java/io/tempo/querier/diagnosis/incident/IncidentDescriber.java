@@ -122,7 +122,7 @@ final class IncidentDescriber {
         end = detected.isOngoing() ? end : Math.clamp(lastMillis + 1, end - step, end);
         String harm =
                 detected.isSilence()
-                        ? wording.missing(cause, detected)
+                        ? wording.missing(detected)
                         : wording.harm(
                                 error == null
                                         ? Anomaly.Kind.DELAY

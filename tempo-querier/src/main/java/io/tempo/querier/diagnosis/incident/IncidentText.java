@@ -9,7 +9,9 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -175,20 +177,32 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      * Describes how much traffic is missing, such as "about 120 requests are missing". If traffic
      * has not resumed, it is counted up to the end of the time range.
      */
-    String missing(Anomaly silence, DetectedIncident detected) {
-        int end = Math.min(silence.to(), grid.stepOf(detected.end() + grid.stepSeconds() - 1));
-        if (silence.subject().kind() == SeriesKey.Kind.QUEUE) {
-            return shown(silence.subject().otherService())
-                    + " sent "
-                    + Figures.count(
-                            Math.round(silence.exposureUntil().applyAsDouble(end)), "message");
+    String missing(DetectedIncident detected) {
+        List<Anomaly> silences = detected.fault().silences();
+        Anomaly silence = silences.getFirst();
+        int end = grid.stepOf(detected.end() + grid.stepSeconds() - 1);
+        String producer = silence.subject().otherService();
+        if (silences.stream()
+                .map(Anomaly::subject)
+                .allMatch(
+                        one ->
+                                one.kind() == SeriesKey.Kind.QUEUE
+                                        && one.otherService().equals(producer))) {
+            // Consumers of the same operation share its messages, which were sent only once.
+            Map<String, Long> sent = new HashMap<>();
+            for (Anomaly one : silences) {
+                double messages = one.exposureUntil().applyAsDouble(Math.min(one.to(), end));
+                sent.merge(one.subject().operation(), Math.round(messages), Math::max);
+            }
+            long total = sent.values().stream().mapToLong(Long::longValue).sum();
+            return shown(producer) + " sent " + Figures.count(total, "message");
         }
-        double missing = silence.missingBefore(end);
+        double missing = silences.stream().mapToDouble(one -> one.missingBefore(end)).sum();
         return "about %s are missing"
                 .formatted(
                         Figures.count(
                                 new Count(missing, missing).rounded(),
-                                silence.subject().kind() == SeriesKey.Kind.MESSAGES
+                                silence.subject().kind() != SeriesKey.Kind.REQUESTS
                                         ? "message"
                                         : silence.kind() == Anomaly.Kind.BLACKOUT
                                                 ? "call"

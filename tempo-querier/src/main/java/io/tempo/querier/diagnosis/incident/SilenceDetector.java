@@ -177,7 +177,7 @@ final class SilenceDetector {
     private Optional<Anomaly> from(int from, Traffic traffic) {
         TimeSeries requests = traffic.requests;
         Exposure exposure = traffic.exposure;
-        int first = firstStepBefore(from);
+        int first = firstStepBefore(from, series.allRequests());
         double rate = rate(traffic, first, from);
         if (!(rate > 0)
                 || requests.between(from, from + 1).requests()
@@ -222,6 +222,8 @@ final class SilenceDetector {
             return Optional.empty();
         }
         double perStep = usual.stored() / (from - first);
+        // The time before the first request of a new consumer says nothing about its usual rate.
+        int activeSteps = from - firstStepBefore(from, requests);
         return Optional.of(
                 new Anomaly(
                         traffic.kind,
@@ -239,7 +241,7 @@ final class SilenceDetector {
                         new Anomaly.Level(
                                 usual,
                                 new RequestSums(
-                                        usual.requests() / (from - first), usual.stored(), 0, 0)),
+                                        usual.requests() / activeSteps, usual.stored(), 0, 0)),
                         new Anomaly.Level(new RequestSums(expected, 0, 0, 0), came),
                         step -> exposure.between(from, step)));
     }
@@ -326,11 +328,11 @@ final class SilenceDetector {
 
     /**
      * Returns the first step of the time from which the usual request rate is measured: an hour
-     * before {@code step}, or later if there were no spans until then.
+     * before {@code step}, or later if there were no {@code requests} until then.
      */
-    private int firstStepBefore(int step) {
+    private static int firstStepBefore(int step, TimeSeries requests) {
         int first = Math.max(0, step - TimeGrid.USUAL);
-        while (series.allRequests().stored(first, first + 1) == 0 && first < step - 1) {
+        while (requests.stored(first, first + 1) == 0 && first < step - 1) {
             first++;
         }
         return first;

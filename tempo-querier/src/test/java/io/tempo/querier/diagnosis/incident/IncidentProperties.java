@@ -238,6 +238,67 @@ class IncidentProperties {
         return find(source, "", start, SpanSource.PRESENT);
     }
 
+    @Example
+    void theMessagesOfConsumersThatStopTogetherAreAddedUp() throws Exception {
+        assertThat(harmOfTwoQueues("web")).isEqualTo("web sent 450 messages");
+        assertThat(harmOfTwoQueues("shop")).isEqualTo("about 450 messages are missing");
+    }
+
+    /** Two consumers have missed 60 and 30 messages a minute for five minutes. */
+    private static String harmOfTwoQueues(String secondProducer) throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            boolean isTaken = minute < 15;
+            source.add(1200 + 60 * minute, 60, sending("web", "mails send", isTaken, "mails"))
+                    .add(
+                            1200 + 60 * minute,
+                            30,
+                            sending(secondProducer, "bills send", isTaken, "bills"));
+        }
+        return Iterables.getOnlyElement(inTwentyMinutes(source)).description().harm();
+    }
+
+    @Example
+    void aMessageForTwoSilentConsumersIsSentOnce() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            source.add(
+                    1200 + 60 * minute, 30, sending("web", "send", minute < 15, "mails", "bills"));
+        }
+        assertThat(inTwentyMinutes(source))
+                .extracting(incident -> incident.description().harm())
+                .containsExactly("web sent 150 messages");
+    }
+
+    @Example
+    void theUsualRateOfANewConsumerCountsFromItsFirstMessage() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            source.add(1200 + 60 * minute, 30, server("admin", 5))
+                    .add(
+                            1200 + 60 * minute,
+                            minute < 8 ? 0 : 120,
+                            sending("web", "send", minute < 16, "mails"));
+        }
+        assertThat(Iterables.getOnlyElement(inTwentyMinutes(source)).description().text())
+                .endsWith("; 120 → 0 a minute");
+    }
+
+    private static Call sending(
+            String producer, String operation, boolean isTaken, String... consumers) {
+        Call[] taken =
+                Arrays.stream(consumers)
+                        .filter(_ -> isTaken)
+                        .map(IncidentProperties::consumer)
+                        .toArray(Call[]::new);
+        return server(
+                producer,
+                5,
+                client(producer, 1, taken)
+                        .named(operation)
+                        .with(span -> span.setKind(SpanKind.SPAN_KIND_PRODUCER)));
+    }
+
     private static String causeOf(Incident incident) {
         return IncidentId.parse(incident.id()).orElseThrow().cause();
     }
