@@ -45,9 +45,6 @@ final class LiveIncident implements Callable<Integer> {
     private static final int HOUR_SECONDS = 3600;
     private static final int REPORT_SECONDS = 300;
 
-    /** Continues the section {@code backend_scheduler}, with which the other settings end. */
-    private static final String MERGING = "  provider: {compaction: {max_input_blocks: %d}}\n";
-
     @Parameters(paramLabel = "COMMAND", arity = "0..*", description = "the server's, after --")
     private List<String> command = List.of();
 
@@ -180,8 +177,12 @@ final class LiveIncident implements Callable<Integer> {
 
     private void runServer(Path folder, SlowBucket bucket, Path blocks)
             throws IOException, InterruptedException, ExecutionException {
-        String settings =
-                IngestCost.SETTINGS + (mergedBlocks > 0 ? MERGING.formatted(mergedBlocks) : "");
+        String settings = IngestCost.SETTINGS;
+        if (mergedBlocks > 0) {
+            // This continues the section backend_scheduler, with which the settings end.
+            settings +=
+                    "  provider: {compaction: {max_input_blocks: %d}}\n".formatted(mergedBlocks);
+        }
         try (ServerSetup setup = ServerSetup.inBucket(command, folder, bucket, settings, false);
                 MeasuredServer server = setup.start()) {
             usage = () -> Usage.of(server, bucket);
