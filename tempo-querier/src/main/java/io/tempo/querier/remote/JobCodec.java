@@ -229,7 +229,9 @@ final class JobCodec {
                         outline.getBegin(),
                         outline.getMaxBytes());
             }
-            case TASK_NOT_SET -> throw new IllegalArgumentException("a job without a task");
+            case TASK_NOT_SET ->
+                    throw new IllegalArgumentException(
+                            "its task is unknown; expected a query-frontend of the same version");
         };
     }
 

@@ -40,6 +40,10 @@ record JobExecution(int maxMessageBytes) {
         Job job;
         try {
             job = JobCodec.decode(message);
+        } catch (IllegalArgumentException e) {
+            // This is usual during an upgrade, so it needs no stack trace.
+            log.warn("a job could not be read: {}", e.getMessage());
+            return failure(JobFailureKind.LOST, "the job could not be read: " + e.getMessage());
         } catch (Throwable t) {
             log.error("a job could not be read", t);
             return failure(JobFailureKind.LOST, "the job could not be read: " + t);

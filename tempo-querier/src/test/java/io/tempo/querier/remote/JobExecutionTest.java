@@ -58,6 +58,17 @@ final class JobExecutionTest {
     }
 
     @Test
+    void aTaskOfAnotherVersionIsRefusedInPlainWords() {
+        RecentJobOutcome.Builder outcome =
+                new JobExecution(1 << 20)
+                        .run(JOB.toBuilder().clearTask().build(), CONTROL, (job, control) -> null);
+
+        assertThat(outcome.getFailed().getMessage())
+                .contains("same version")
+                .doesNotContain("Exception");
+    }
+
+    @Test
     void aJobKeepsItsStripes() {
         BlockMeta meta =
                 new BlockMeta(
