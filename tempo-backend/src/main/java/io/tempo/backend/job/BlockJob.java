@@ -41,6 +41,9 @@ public record BlockJob(
         }
     }
 
+    /** Rewrites the only input without the traces of which other blocks have every span. */
+    public record DropDuplicates(List<BlockMeta> originals) implements Operation {}
+
     /** Makes the index of each input. */
     public record IndexBlocks() implements Operation {}
 

@@ -61,6 +61,8 @@ final class BlockJobCodec {
             case BlockJob.IndexDay(LocalDate day) -> rewrite.setDay(day.toString());
             case BlockJob.Drop(TraceChoice traces, List<BlockMeta> others) ->
                     encode(traces, withOthers(others, rewrite));
+            case BlockJob.DropDuplicates(List<BlockMeta> originals) ->
+                    withOthers(originals, rewrite);
             case BlockJob.Count(TraceChoice traces) -> encode(traces, rewrite.setCountOnly(true));
             case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
                     encode(traces, withOthers(others, rewrite).setCountOnly(true).setSearch(true));
@@ -133,10 +135,10 @@ final class BlockJobCodec {
                                             .map(UUID::fromString)
                                             .toList());
                 };
-        if (traces == null) {
-            return new BlockJob.Merge();
-        }
         List<BlockMeta> others = metas(rewrite.getOthersList(), place);
+        if (traces == null) {
+            return others.isEmpty() ? new BlockJob.Merge() : new BlockJob.DropDuplicates(others);
+        }
         if (rewrite.getSearch()) {
             return new BlockJob.Search(traces, others);
         }

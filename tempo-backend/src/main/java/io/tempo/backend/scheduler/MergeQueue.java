@@ -13,6 +13,7 @@ import io.tempo.backend.scheduler.state.SchedulerState;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.time.Duration;
@@ -66,8 +67,25 @@ final class MergeQueue {
      *
      * @param expired traces to drop; null if all stay
      * @param asOf the time as of which they have expired
+     * @param originals if there are any, the only input loses the traces that these have too
      */
-    record Merge(TenantId tenant, List<BlockMeta> inputs, ExpiredTraces expired, Instant asOf) {
+    record Merge(
+            TenantId tenant,
+            List<BlockMeta> inputs,
+            ExpiredTraces expired,
+            Instant asOf,
+            List<BlockMeta> originals) {
+
+        Merge(TenantId tenant, List<BlockMeta> inputs, ExpiredTraces expired, Instant asOf) {
+            this(tenant, inputs, expired, asOf, List.of());
+        }
+
+        /** A merge that drops no expired traces. */
+        static Merge of(TenantId tenant, List<BlockMeta> inputs, List<BlockMeta> originals) {
+            Instant unchanged =
+                    Collections.min(inputs.stream().map(RewrittenBlocks::withoutExpired).toList());
+            return new Merge(tenant, inputs, null, unchanged, originals);
+        }
 
         JobKind kind() {
             return inputs.size() == 1 && expired != null ? JobKind.RETENTION : JobKind.COMPACTION;
@@ -75,6 +93,9 @@ final class MergeQueue {
 
         /** The operation, given the tenant's live blocks. */
         BlockJob.Operation operation(List<BlockMeta> live) {
+            if (!originals.isEmpty()) {
+                return new BlockJob.DropDuplicates(originals);
+            }
             return expired == null
                     ? new BlockJob.Merge()
                     : new BlockJob.Drop(expired, BlockJob.others(inputs, live));
@@ -241,9 +262,9 @@ final class MergeQueue {
             return new Offer(tenant, merges, live.size());
         }
         Instant asOf = holds.trustedTime(tenant, policy);
+        merges.addAll(mergesOfDuplicates(tenant, free, excluded));
         Set<BlockMeta> merged = new HashSet<>();
-        List<BlockMeta> mergeable =
-                free.stream().filter(block -> !keptApart.contains(block.blockId())).toList();
+        List<BlockMeta> mergeable = mergeable(tenant, free);
         for (List<BlockMeta> inputs : select(live, mergeable, policy, retentionSince)) {
             BlockMeta last = Collections.max(inputs, Comparator.comparing(BlockMeta::endTime));
             Lifetime lifetime = policy.retention().of(last, retentionSince);
@@ -257,8 +278,7 @@ final class MergeQueue {
             } else if (!merged.contains(block)
                     && DedicatedColumns.hasRepeatedName(block.dedicatedColumns())) {
                 // Tempo misreads such a block; the rewritten one has one column for each name.
-                Instant unchanged = RewrittenBlocks.withoutExpired(block);
-                merges.add(new Merge(tenant, List.of(block), null, unchanged));
+                merges.add(Merge.of(tenant, List.of(block), List.of()));
             }
         }
         return new Offer(tenant, merges, live.size());
@@ -275,15 +295,49 @@ final class MergeQueue {
             List<BlockMeta> inputs = List.of(both.first(), both.second());
             if (free.containsAll(inputs)
                     && inputs.stream().map(BlockMeta::blockId).noneMatch(keptApart::contains)) {
-                Instant unchanged =
-                        Collections.min(
-                                inputs.stream().map(RewrittenBlocks::withoutExpired).toList());
-                merges.add(new Merge(tenant, inputs, null, unchanged));
+                merges.add(Merge.of(tenant, inputs, List.of()));
                 free.removeAll(inputs);
             }
         }
         overlaps.forEach(both -> free.removeAll(List.of(both.first(), both.second())));
         return merges;
+    }
+
+    /**
+     * Removes the spans that Tempo 2 stored twice. A block first loses the traces that its
+     * originals have too, which leaves these unchanged. If duplicates remain in its other traces,
+     * it is then merged with them. Takes the inputs out of {@code free}.
+     */
+    private List<Merge> mergesOfDuplicates(
+            TenantId tenant, List<BlockMeta> free, Set<UUID> excluded) {
+        List<Merge> merges = new ArrayList<>();
+        Set<UUID> taken = new HashSet<>(excluded);
+        for (PossibleDuplicate candidate : context.blocks().blocks(tenant).possibleDuplicates()) {
+            BlockMeta block = candidate.block();
+            Merge merge =
+                    RewrittenBlocks.isRewritten(block)
+                            ? Merge.of(tenant, candidate.blocks(), List.of())
+                            : Merge.of(tenant, List.of(block), candidate.originals());
+            List<UUID> ids = merge.inputs.stream().map(BlockMeta::blockId).toList();
+            if (block.version().isWritable()
+                    && (ids.size() == 1
+                            || candidate.size() <= context.settings().limits().maxBytes())
+                    && ids.stream().noneMatch(id -> taken.contains(id) || keptApart.contains(id))) {
+                merges.add(merge);
+                taken.addAll(ids);
+            }
+        }
+        free.removeIf(block -> taken.contains(block.blockId()));
+        return merges;
+    }
+
+    /** After an ordinary merge, a possible duplicate would no longer be recognized as one. */
+    private List<BlockMeta> mergeable(TenantId tenant, List<BlockMeta> blocks) {
+        Set<UUID> apart = new HashSet<>(keptApart);
+        for (PossibleDuplicate candidate : context.blocks().blocks(tenant).possibleDuplicates()) {
+            apart.add(candidate.block().blockId());
+        }
+        return blocks.stream().filter(block -> !apart.contains(block.blockId())).toList();
     }
 
     /** The blocks of a tenant that would be merged now if all had joined the plan. */
@@ -295,9 +349,8 @@ final class MergeQueue {
         Set<UUID> excluded = state.excluded(context.clocks().now());
         List<BlockMeta> live = context.blocks().blocks(tenant).live();
         List<BlockMeta> free =
-                live.stream()
+                mergeable(tenant, live).stream()
                         .filter(b -> !excluded.contains(b.blockId()))
-                        .filter(b -> !keptApart.contains(b.blockId()))
                         .toList();
         return select(live, free, policy, state.retention().since()).stream()
                 .flatMap(List::stream)

@@ -30,10 +30,15 @@ final class RewrittenBlocks {
                 (random.getLeastSignificantBits() & ~MILLIS) | (asOf.toEpochMilli() & MILLIS));
     }
 
+    /** Whether compaction or retention of this project has written a block. */
+    static boolean isRewritten(BlockMeta block) {
+        return block.blockId().version() == 8;
+    }
+
     /** When expired traces were last left out of a block; its end if they never were. */
     static Instant withoutExpired(BlockMeta block) {
         UUID id = block.blockId();
-        return id.version() == 8
+        return isRewritten(block)
                 ? Instant.ofEpochMilli(id.getLeastSignificantBits() & MILLIS)
                 : block.endTime();
     }

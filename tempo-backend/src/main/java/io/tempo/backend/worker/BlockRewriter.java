@@ -22,7 +22,9 @@ import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.split.DuplicateTraces;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.PossibleDuplicate;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,6 +104,7 @@ public final class BlockRewriter {
     private BlockJobResult attempt(BlockJob job, Runnable pace) {
         boolean readsAll =
                 job.operation() instanceof BlockJob.Merge
+                        || job.operation() instanceof BlockJob.DropDuplicates
                         || (job.operation() instanceof BlockJob.Drop && job.inputs().size() > 1);
         try (Closer spools = Closer.create()) {
             ColumnCache cache = new ColumnCache(COLUMN_CACHE_BYTES);
@@ -117,6 +120,8 @@ public final class BlockRewriter {
             }
             return switch (job.operation()) {
                 case BlockJob.Merge _ -> merge(job, inputs, null);
+                case BlockJob.DropDuplicates(List<BlockMeta> originals) ->
+                        dropDuplicates(job, inputs, originals);
                 case BlockJob.Drop(TraceChoice traces, List<BlockMeta> others) ->
                         drop(job, inputs, filter(job, traces, others));
                 case BlockJob.Count(TraceChoice traces) -> count(inputs, filter(job, traces));
@@ -169,10 +174,40 @@ public final class BlockRewriter {
                                     Math.ceilDiv(trace.bytes(), 1 << 20),
                                     OversizedTrace.MAX_BYTES >> 20));
         }
+        boolean isUnchecked = inputs.size() == 1 && largest(job).bloomChecksums().isEmpty();
+        return write(job, inputs, filter, isUnchecked);
+    }
+
+    /**
+     * Writes the new block.
+     *
+     * @param mayHaveDuplicates whether it must remain a {@link PossibleDuplicate} if its input was
+     */
+    private BlockJobResult write(
+            BlockJob job, List<BlockReader> inputs, DropFilter filter, boolean mayHaveDuplicates)
+            throws IOException {
         BlockMerger.Merged merged =
                 new BlockMerger(spec(job), filter, store::create, memory::set).merge(inputs);
         metrics.rewritten(job, merged);
-        return new BlockJobResult.Rewritten(merged.meta());
+        BlockMeta meta = merged.meta();
+        return new BlockJobResult.Rewritten(
+                meta != null && mayHaveDuplicates ? meta.withoutBloomChecksums() : meta);
+    }
+
+    private BlockJobResult dropDuplicates(
+            BlockJob job, List<BlockReader> inputs, List<BlockMeta> originals) throws IOException {
+        memory.set(ASSEMBLED_BYTES);
+        PossibleDuplicate candidate = new PossibleDuplicate(job.inputs().getFirst(), originals);
+        DuplicateTraces duplicates = DuplicateTraces.find(store, candidate, ASSEMBLED_BYTES);
+        DropFilter filter =
+                table -> {
+                    BitSet dropped = new BitSet();
+                    for (int trace = 0; trace < table.traceCount(); trace++) {
+                        dropped.set(trace, duplicates.traces().contains(table.traceId(trace)));
+                    }
+                    return dropped;
+                };
+        return write(job, inputs, filter, duplicates.hasOthers());
     }
 
     private BlockJobResult drop(BlockJob job, List<BlockReader> inputs, DropFilter filter)

@@ -61,7 +61,7 @@ class ManyBlocksTest {
             Instant end = world.clock.instant();
             received.add(end);
             server.store.publish(
-                    meta(UUID.randomUUID(), new BlockLineage(end, end, 0, 0, List.of()), 1));
+                    meta(UUID.randomUUID(), new BlockLineage(end, end, 0, 0, 1, List.of()), 1));
             pass(server, TRICKLE);
             mergeMetas(server);
 

@@ -56,7 +56,7 @@ public final class QueryFrontend {
             Clock clock) {
         this.services =
                 new QuerySession.Services(
-                        new SourceOpener(stores.recent, stores.blocks, clock),
+                        new SourceOpener(stores.recent, stores.blocks, stores.indexes.blocks(), clock),
                         stores.indexes,
                         cache,
                         queue,

@@ -88,7 +88,7 @@ final class QuerySession implements AutoCloseable {
         this.indexReads = new IndexReads(account, maxBytes / 2, query::check);
     }
 
-    private void openSources() {
+    private void openSources() throws InterruptedException {
         for (TenantId tenant : query.tenants()) {
             sources.add(opener.open(tenant));
         }

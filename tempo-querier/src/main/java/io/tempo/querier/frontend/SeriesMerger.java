@@ -59,7 +59,8 @@ final class SeriesMerger implements Merger {
         boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
         ToIntFunction<QueryRun> complete =
                 run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
-        List<PlannedJob> jobs = task.needsWholeTraces() ? withJoins(scans, answered) : scans;
+        List<Sources> joined = task.needsWholeTraces() ? session.sources() : withDuplicates();
+        List<PlannedJob> jobs = joined.isEmpty() ? scans : withJoins(scans, answered, joined);
         session.run(
                 task, jobs, this, run -> partial.changed(() -> finish(complete.applyAsInt(run))));
         if (mayRepeat && all.rareSides() != 0) {
@@ -94,13 +95,22 @@ final class SeriesMerger implements Merger {
         return answered::contains;
     }
 
+    /** The blocks in which Tempo 2 may have stored a span twice. A join keeps it once. */
+    private List<Sources> withDuplicates() {
+        return session.sources().stream()
+                .map(all -> all.onlyDuplicates(task.startNanos(), task.endNanos()))
+                .filter(some -> !some.blocks().isEmpty())
+                .toList();
+    }
+
     /**
      * The scans without split traces, and the jobs that join these. Rollups have counted their
      * fragments, so that is subtracted first.
      */
-    private List<PlannedJob> withJoins(List<PlannedJob> scans, Predicate<BlockMeta> answered)
+    private List<PlannedJob> withJoins(
+            List<PlannedJob> scans, Predicate<BlockMeta> answered, List<Sources> joined)
             throws InterruptedException {
-        SplitTraces split = new SplitTraces(new SessionSplitContext(session), task);
+        SplitTraces split = new SplitTraces(new SessionSplitContext(session, joined), task);
         split.findAll();
         List<PlannedJob> joins = split.joins();
         session.runInOrder(

@@ -14,14 +14,19 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /** Gives the classes that find split traces the sources, jobs and memory of a query's session. */
-record SessionSplitContext(QuerySession session) implements SplitContext {
+record SessionSplitContext(QuerySession session, List<Sources> searched) implements SplitContext {
+
+    /** For split traces in all sources of the session. */
+    SessionSplitContext(QuerySession session) {
+        this(session, session.sources());
+    }
 
     @Override
     public List<SourceFragments> listSources(int leastSources) throws InterruptedException {
         List<SourceFragments> fragmentSources = new ArrayList<>();
         Task.ListRecent times = new Task.ListRecent(false);
         List<PlannedJob> jobs = new ArrayList<>();
-        for (Sources sources : session.sources()) {
+        for (Sources sources : searched) {
             TenantId tenant = sources.tenant();
             sources.blocks()
                     .forEach(block -> fragmentSources.add(SourceFragments.of(tenant, block)));

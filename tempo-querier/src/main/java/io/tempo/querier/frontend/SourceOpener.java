@@ -2,6 +2,7 @@ package io.tempo.querier.frontend;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,20 +21,28 @@ final class SourceOpener {
 
     private final RecentSource recent;
     private final BlockList blocks;
+    private final RedundantBlocks redundant;
     private final Clock clock;
 
     /** Listed blocks with missing objects; they need no further poll. */
     private final Set<UUID> incomplete = ConcurrentHashMap.newKeySet();
 
-    SourceOpener(RecentSource recent, BlockList blocks, Clock clock) {
+    SourceOpener(RecentSource recent, BlockList blocks, BlockStore store, Clock clock) {
         this.recent = recent;
         this.blocks = blocks;
+        this.redundant = new RedundantBlocks(store);
         this.clock = clock;
     }
 
     /** The current blocks and recent data of a tenant. */
-    Sources open(TenantId tenant) {
-        return Sources.open(tenant, recent, blocks, clock.instant());
+    Sources open(TenantId tenant) throws InterruptedException {
+        Sources sources = Sources.open(tenant, recent, blocks, clock.instant());
+        try {
+            return sources.without(redundant.among(sources.listed()));
+        } catch (InterruptedException | RuntimeException | Error e) {
+            sources.close();
+            throw e;
+        }
     }
 
     /** Whether a block is known to lack objects. */

@@ -10,11 +10,13 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.KnownBlocks;
+import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.querier.job.Scope;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -125,6 +127,31 @@ public record Sources(
                 listed.live().stream().filter(meta -> !here.contains(meta.blockId())).toList();
         return new Sources(
                 tenant, known, parts, List.of(), blocks, view.missing(), Optional.of(view));
+    }
+
+    /** These sources without some blocks. Closing either closes both. */
+    Sources without(Set<UUID> ids) {
+        if (ids.isEmpty()) {
+            return this;
+        }
+        List<BlockMeta> rest = blocks.stream().filter(b -> !ids.contains(b.blockId())).toList();
+        return new Sources(tenant, known, recent, partitions, rest, missingRecent, view);
+    }
+
+    /**
+     * Only the blocks that may have spans of a time range twice, because Tempo 2 wrote them. Times
+     * are in unix nanoseconds.
+     */
+    Sources onlyDuplicates(long fromNanos, long toNanos) {
+        List<PossibleDuplicate> candidates = listed().possibleDuplicates();
+        Set<BlockMeta> found = new LinkedHashSet<>();
+        Set<BlockMeta> read = candidates.isEmpty() ? Set.of() : new HashSet<>(blocks);
+        for (PossibleDuplicate candidate : candidates) {
+            if (candidate.block().overlaps(fromNanos, toNanos) && read.contains(candidate.block())) {
+                found.addAll(candidate.blocks());
+            }
+        }
+        return only(List.of(), List.of(), List.copyOf(found));
     }
 
     /** Some of the sources; they are readable as long as these are open. */

@@ -14,10 +14,17 @@ import java.util.UUID;
  * @param end of the latest input, as its meta says
  * @param latestStartNanos the highest {@link BlockMeta#latestStartNanos} of the inputs
  * @param level compaction level of the merged block
+ * @param replicationFactor 0 if an input has none: such blocks are where the duplicates of Tempo 2
+ *     are looked for. Otherwise 1
  * @param replaces the inputs, and the blocks that these replaced
  */
 public record BlockLineage(
-        Instant start, Instant end, long latestStartNanos, int level, List<UUID> replaces) {
+        Instant start,
+        Instant end,
+        long latestStartNanos,
+        int level,
+        int replicationFactor,
+        List<UUID> replaces) {
 
     public BlockLineage {
         replaces = List.copyOf(replaces);
@@ -43,6 +50,8 @@ public record BlockLineage(
         for (BlockMeta input : inputs) {
             replaces.addAll(input.replaces());
         }
-        return new BlockLineage(start, end, latestStart, level + 1, new ArrayList<>(replaces));
+        int factor = inputs.stream().anyMatch(input -> input.replicationFactor() == 0) ? 0 : 1;
+        return new BlockLineage(
+                start, end, latestStart, level + 1, factor, new ArrayList<>(replaces));
     }
 }

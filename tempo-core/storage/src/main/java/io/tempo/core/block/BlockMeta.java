@@ -23,7 +23,7 @@ import java.util.UUID;
  * @param bloomShards as stated; see {@link #bloomShardCount()}
  * @param footerSize bytes of the Thrift footer, without the 8 bytes after it; 0 if unknown
  * @param dedicatedColumns attributes with columns of their own, in slot order
- * @param replicationFactor 1; 0 in blocks from before it was recorded
+ * @param replicationFactor 1; 0 in the blocks of Tempo 2's ingesters, also after a merge
  * @param replaces blocks whose content is in this one, or was left out of it on purpose: whoever
  *     finds both reads this one only. Those that are long gone may be missing; Tempo does not
  *     write any
@@ -153,6 +153,15 @@ public record BlockMeta(
 
     /** The same with another list of the blocks that it replaces. */
     public BlockMeta withReplaces(List<UUID> blocks) {
+        return with(blocks, bloomChecksums);
+    }
+
+    /** The same without bloom checksums, like a block of Tempo. */
+    public BlockMeta withoutBloomChecksums() {
+        return with(replaces, List.of());
+    }
+
+    private BlockMeta with(List<UUID> blocks, List<Integer> checksums) {
         return new BlockMeta(
                 format,
                 blockId,
@@ -168,7 +177,7 @@ public record BlockMeta(
                 dedicatedColumns,
                 replicationFactor,
                 blocks,
-                bloomChecksums,
+                checksums,
                 latestStartNanos);
     }
 }

@@ -220,7 +220,7 @@ public final class BlockWriter implements AutoCloseable {
                 bloomChecksums.size(),
                 file.footerSize(),
                 spec.dedicatedColumns(),
-                REPLICATION_FACTOR,
+                lineage == null ? REPLICATION_FACTOR : lineage.replicationFactor(),
                 lineage == null ? List.of() : lineage.replaces(),
                 bloomChecksums,
                 lineage != null ? lineage.latestStartNanos() : startsAfterEnd ? latestStart : 0);

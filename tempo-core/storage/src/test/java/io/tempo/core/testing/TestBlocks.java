@@ -1,10 +1,18 @@
 package io.tempo.core.testing;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.block.BlockSpec;
+import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.PollSettings;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 
 /** Settings of blocks and of their polling that only tests need. */
 public final class TestBlocks {
@@ -33,6 +41,23 @@ public final class TestBlocks {
     /** A spec with bounds for the times in the block's meta. */
     public static BlockSpec withTimeBounds(BlockSpec spec, Instant earliest, Instant latest) {
         return copy(spec, spec.rowGroupBytes(), earliest, latest);
+    }
+
+    /**
+     * Rewrites the stored meta of a block without this project's fields.
+     *
+     * @param replicationFactor 0 for an ingester of Tempo 2, 1 for its metrics-generator
+     */
+    public static BlockMeta asTempoWrote(
+            ObjectStore objects, BlockMeta block, int replicationFactor) throws IOException {
+        ObjectNode json = BlockMetaJson.toJsonNode(block);
+        json.remove(List.of("bloomChecksums", "latestStartNanos"));
+        json.put("replicationFactor", replicationFactor);
+        BlockMeta meta = BlockMetaJson.fromJsonNode(json, "the meta");
+        String folder = block.tenantId() + "/" + block.blockId() + "/";
+        objects.put(folder + BlockStore.META, BlockMetaJson.write(meta));
+        objects.delete(folder + BlockStore.META_COPY);
+        return meta;
     }
 
     private static BlockSpec copy(

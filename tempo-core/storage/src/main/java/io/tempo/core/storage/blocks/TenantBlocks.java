@@ -37,6 +37,9 @@ public final class TenantBlocks {
     /** Null until it is needed. */
     private volatile List<Overlap> overlaps;
 
+    /** Null until it is needed. */
+    private volatile List<PossibleDuplicate> possibleDuplicates;
+
     /**
      * Two live blocks that both have the spans of an input: one was missing for a while, so that
      * the input became live again. Neither can be left out, since each may have further spans.
@@ -94,6 +97,16 @@ public final class TenantBlocks {
         if (found == null) {
             found = findOverlaps();
             overlaps = found;
+        }
+        return found;
+    }
+
+    /** The live blocks in which Tempo 2 may have stored spans a second time, newest first. */
+    public List<PossibleDuplicate> possibleDuplicates() {
+        List<PossibleDuplicate> found = possibleDuplicates;
+        if (found == null) {
+            found = PossibleDuplicate.among(live);
+            possibleDuplicates = found;
         }
         return found;
     }
