@@ -18,6 +18,7 @@ import java.io.IOException;
             Investigation.class,
             Spike.class,
             BucketBenchmark.class,
+            RetentionBenchmark.class,
             ClusterBenchmark.class,
             Soak.class
         },

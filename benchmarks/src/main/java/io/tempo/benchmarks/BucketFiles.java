@@ -49,6 +49,11 @@ final class BucketFiles {
                 indexes);
     }
 
+    /** The bytes of all index files. */
+    static long indexBytes(Path blocks) {
+        return bytes(files(blocks), ".idx");
+    }
+
     /**
      * Waits until no file has been added for so many seconds.
      *

@@ -10,7 +10,7 @@ final class ClusterOptions {
     @Option(names = "--kafka-jars", description = "folder with a broker's libraries")
     Path kafkaJars = Path.of("tests/servers/kafka/target/lib");
 
-    @Option(names = "--port", description = "of the API and the UI; the next 31 are used, too")
+    @Option(names = "--port", description = "of the API and the UI; the next 32 are used, too")
     int port = 3200;
 
     @Option(names = "--otlp-port", description = "of OTLP/HTTP; OTLP/gRPC has the one before")
@@ -20,4 +20,9 @@ final class ClusterOptions {
             names = "--partitions",
             description = "of the topic; Tempo uses one for each live-store")
     int partitions = 1;
+
+    /** A port for a bucket, after those of a cluster. */
+    int bucketPort() {
+        return port + 32;
+    }
 }

@@ -66,23 +66,28 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
     /** Writes the blocks of both tenants into a folder; returns the data bytes of the first. */
     long write(Path folder) throws IOException, OtlpException {
         long bytes = 0;
-        LoadShape shape = shape();
         for (int block = 0; block < blocks; block++) {
-            RequestColumns columns = new RequestColumns();
-            for (int i = 0; i < requestsPerBlock(); i++) {
-                long number = (long) block * requestsPerBlock() + i;
-                columns.append(shape.request(number, startNanos(number)));
-                if (number % REQUESTS_PER_ORDER == 0) {
-                    columns.append(order(number));
-                }
-            }
-            SpanColumns all = columns.columns();
+            SpanColumns all = columns(block);
             bytes += write(folder, TENANT, block, all).size();
             if (block < WARM_UP_BLOCKS) {
                 write(folder, WARM_UP_TENANT, block, all);
             }
         }
         return bytes;
+    }
+
+    /** The spans of a block; the oldest has the number 0. */
+    SpanColumns columns(int block) throws OtlpException {
+        LoadShape shape = shape();
+        RequestColumns columns = new RequestColumns();
+        for (int i = 0; i < requestsPerBlock(); i++) {
+            long number = (long) block * requestsPerBlock() + i;
+            columns.append(shape.request(number, startNanos(number)));
+            if (number % REQUESTS_PER_ORDER == 0) {
+                columns.append(order(number));
+            }
+        }
+        return columns.columns();
     }
 
     private static BlockMeta write(Path folder, String tenant, int block, SpanColumns columns)
@@ -145,7 +150,7 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
                 .toByteArray();
     }
 
-    private static ByteString spanId(long number) {
+    static ByteString spanId(long number) {
         return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(number).flip());
     }
 
@@ -153,7 +158,7 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
         return "order-" + request / REQUESTS_PER_ORDER;
     }
 
-    private static KeyValue attribute(String key, String value) {
+    static KeyValue attribute(String key, String value) {
         return KeyValue.newBuilder()
                 .setKey(key)
                 .setValue(AnyValue.newBuilder().setStringValue(value))

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,7 @@ final class LocalCluster implements AutoCloseable {
     private final int otlpPort;
     private final int partitions;
     private final List<String> targets;
+    private final Map<String, Object> settings;
     private final SequencedMap<String, Process> processes = new LinkedHashMap<>();
     private String s3 = "";
     private boolean closed;
@@ -63,16 +65,36 @@ final class LocalCluster implements AutoCloseable {
      */
     LocalCluster(
             List<String> server, Path directory, ClusterOptions options, boolean generatesMetrics) {
+        this(
+                server,
+                directory,
+                options,
+                TARGETS.stream()
+                        .filter(target -> generatesMetrics || !target.equals("metrics-generator"))
+                        .toList(),
+                Map.of("tenants", false, "poll", "30s", "retention", "336h"));
+    }
+
+    /**
+     * A cluster of some of the components.
+     *
+     * @param settings the values of {@code tenants}, {@code poll} and {@code retention} in {@code
+     *     component.yaml}
+     */
+    LocalCluster(
+            List<String> server,
+            Path directory,
+            ClusterOptions options,
+            List<String> targets,
+            Map<String, Object> settings) {
         this.server = server;
         this.directory = directory;
         this.kafkaJars = options.kafkaJars;
         this.port = options.port;
         this.otlpPort = options.otlpPort;
         this.partitions = options.partitions;
-        this.targets =
-                TARGETS.stream()
-                        .filter(target -> generatesMetrics || !target.equals("metrics-generator"))
-                        .toList();
+        this.targets = targets;
+        this.settings = settings;
     }
 
     /** Where the blocks are stored without a bucket. */
@@ -97,13 +119,30 @@ final class LocalCluster implements AutoCloseable {
         while (!isOpen(port + KAFKA)) {
             pause(BROKER, deadline);
         }
-        for (String target : targets) {
+        start(targets, deadline);
+    }
+
+    /** Kills some components, starts them again, and returns when they are ready. */
+    void restart(List<String> some) throws IOException, InterruptedException {
+        for (String target : some) {
+            Process process = processes().get(target);
+            ProcessHandle jvm = ProcessCost.jvm(process);
+            jvm.destroyForcibly();
+            process.destroyForcibly().waitFor();
+            jvm.onExit().join();
+        }
+        start(some, Instant.now().plus(START));
+    }
+
+    private void start(List<String> some, Instant deadline)
+            throws IOException, InterruptedException {
+        for (String target : some) {
             List<String> command = new ArrayList<>(server);
             command.add("-target=" + target);
             command.add("-config.file=" + configure(target, "component.yaml"));
             launch(target, command);
         }
-        for (String target : targets) {
+        for (String target : some) {
             try (ServerApi api = api(target)) {
                 while (!isReady(api)) {
                     pause(target, deadline);
@@ -144,8 +183,10 @@ final class LocalCluster implements AutoCloseable {
     private Path configure(String name, String resource) throws IOException {
         Path folder = Files.createDirectories(directory.resolve(name)).toAbsolutePath();
         int own = port + TARGETS.indexOf(name);
-        Map<String, Object> values =
+        Map<String, Object> values = new HashMap<>(settings);
+        values.putAll(
                 Map.ofEntries(
+                        Map.entry("name", name),
                         Map.entry("folder", folder),
                         Map.entry("blocks", blocks()),
                         Map.entry("http", own),
@@ -160,7 +201,7 @@ final class LocalCluster implements AutoCloseable {
                         Map.entry("otlpGrpc", otlpPort - 1),
                         Map.entry("partitions", partitions),
                         Map.entry("backend", s3.isEmpty() ? "local" : "s3"),
-                        Map.entry("s3", s3));
+                        Map.entry("s3", s3)));
         try (InputStream template = LocalCluster.class.getResourceAsStream(resource)) {
             String text = new String(template.readAllBytes(), StandardCharsets.UTF_8);
             for (Map.Entry<String, Object> value : values.entrySet()) {

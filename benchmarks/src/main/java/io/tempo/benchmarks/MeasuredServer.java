@@ -1,7 +1,6 @@
 package io.tempo.benchmarks;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -92,22 +91,17 @@ final class MeasuredServer implements AutoCloseable {
         return ProcessCost.openFiles(jvm());
     }
 
-    /** Runs a full garbage collection, with the {@code jcmd} of this JDK. */
+    /** Runs a full garbage collection. */
     void collectGarbage() throws IOException, InterruptedException {
-        Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-        Process run =
-                new ProcessBuilder(jcmd.toString(), Long.toString(jvm().pid()), "GC.run")
-                        .redirectErrorStream(true)
-                        .start();
-        String answer = new String(run.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (run.waitFor() != 0) {
-            throw new IOException("jcmd failed: " + answer.strip());
-        }
+        ProcessCost.collectGarbage(process);
     }
 
-    /** The launcher may run the server in a child process. */
+    Process process() {
+        return process;
+    }
+
     private ProcessHandle jvm() {
-        return process.children().findFirst().orElse(process.toHandle());
+        return ProcessCost.jvm(process);
     }
 
     /** Ends the process as {@code kill -9} does, and waits for that. */

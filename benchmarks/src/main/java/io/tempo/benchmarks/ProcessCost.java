@@ -1,6 +1,7 @@
 package io.tempo.benchmarks;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -44,6 +45,24 @@ final class ProcessCost {
         try (Stream<Path> files = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
             return files.count();
         }
+    }
+
+    /** Runs a full garbage collection in a server, with the {@code jcmd} of this JDK. */
+    static void collectGarbage(Process process) throws IOException, InterruptedException {
+        Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+        Process run =
+                new ProcessBuilder(jcmd.toString(), Long.toString(jvm(process).pid()), "GC.run")
+                        .redirectErrorStream(true)
+                        .start();
+        String answer = new String(run.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (run.waitFor() != 0) {
+            throw new IOException("jcmd failed: " + answer.strip());
+        }
+    }
+
+    /** The launcher may run the server in a child process. */
+    static ProcessHandle jvm(Process process) {
+        return process.children().findFirst().orElse(process.toHandle());
     }
 
     private static Stream<ProcessHandle> tree(Process process) {

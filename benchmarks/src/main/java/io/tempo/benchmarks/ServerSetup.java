@@ -85,7 +85,8 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
      * @param program the server's command without a configuration: {@code java -jar tempo.jar}
      */
     static ServerSetup create(List<String> program, Path folder) throws IOException {
-        return create(program, folder, "span-metrics, service-graphs", LOCAL_STORAGE, true);
+        return create(
+                program, folder, "span-metrics, service-graphs", LOCAL_STORAGE, true, freePorts());
     }
 
     /**
@@ -102,46 +103,60 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
     static ServerSetup inBucket(
             List<String> program, Path folder, SlowBucket bucket, String more, boolean isPatient)
             throws IOException {
-        String storage =
-                """
-                storage:
-                  trace:
-                    backend: s3
-                    blocklist_poll: 1m
-                    wal:
-                      path: wal
-                    s3:
-                      endpoint: 127.0.0.1:%d
-                      bucket: %s
-                      region: us-east-1
-                      access_key: benchmark
-                      secret_key: benchmark
-                      insecure: true
-                      forcepathstyle: true
-                """
-                        .formatted(bucket.port(), SlowBucket.NAME);
-        return create(program, folder, "", storage + more, isPatient);
+        return create(program, folder, "", storage(bucket, "1m") + more, isPatient, freePorts());
+    }
+
+    /** Likewise, on given ports, with the default time limits, and with a poll every hour. */
+    static ServerSetup withRarePolls(
+            List<String> program, Path folder, SlowBucket bucket, String more, ClusterOptions ports)
+            throws IOException {
+        Ports own = new Ports(ports.port, ports.port + 1, ports.otlpPort);
+        return create(program, folder, "", storage(bucket, "1h") + more, false, own);
+    }
+
+    private static String storage(SlowBucket bucket, String poll) {
+        return """
+        storage:
+          trace:
+            backend: s3
+            blocklist_poll: %s
+            wal:
+              path: wal
+            s3:
+              endpoint: 127.0.0.1:%d
+              bucket: %s
+              region: us-east-1
+              access_key: all
+              secret_key: benchmark
+              insecure: true
+              forcepathstyle: true
+        """
+                .formatted(poll, bucket.port(), SlowBucket.NAME);
     }
 
     private static ServerSetup create(
-            List<String> program, Path folder, String processors, String more, boolean isPatient)
+            List<String> program,
+            Path folder,
+            String processors,
+            String more,
+            boolean isPatient,
+            Ports ports)
             throws IOException {
         Path yaml = Files.createDirectories(folder).resolve("tempo.yaml").toAbsolutePath();
         List<String> command = new ArrayList<>(absolute(program));
         command.add("-config.file=" + yaml);
+        Files.writeString(
+                yaml, yaml(ports.http, ports.grpc, ports.otlp, processors, isPatient) + more);
+        return new ServerSetup(command, folder, new ServerApi(uri(ports.http), uri(ports.otlp)));
+    }
+
+    private record Ports(int http, int grpc, int otlp) {}
+
+    private static Ports freePorts() throws IOException {
         try (ServerSocket http = freePort();
                 ServerSocket grpc = freePort();
                 ServerSocket otlp = freePort()) {
-            Files.writeString(
-                    yaml,
-                    yaml(
-                                    http.getLocalPort(),
-                                    grpc.getLocalPort(),
-                                    otlp.getLocalPort(),
-                                    processors,
-                                    isPatient)
-                            + more);
-            return new ServerSetup(command, folder, new ServerApi(uri(http), uri(otlp)));
+            return new Ports(http.getLocalPort(), grpc.getLocalPort(), otlp.getLocalPort());
         }
     }
 
@@ -149,8 +164,8 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
         return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     }
 
-    private static URI uri(ServerSocket port) {
-        return URI.create("http://127.0.0.1:" + port.getLocalPort());
+    private static URI uri(int port) {
+        return URI.create("http://127.0.0.1:" + port);
     }
 
     /** A command with absolute paths of its files, as it runs in another folder. */

@@ -3,6 +3,7 @@ package io.tempo.benchmarks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.Comparators;
 import com.google.common.xml.XmlEscapers;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
@@ -28,26 +29,37 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * Serves a folder as an S3 bucket on the loopback address, delays every answer, and counts
- * requests. It checks no signatures, and a listing is always one page. Thread-safe.
+ * Serves a folder, and possibly {@link ClonedBlocks}, as an S3 bucket on the loopback address. It
+ * delays every answer, and counts requests. It checks no signatures. Thread-safe.
  */
 final class SlowBucket implements AutoCloseable {
 
     static final String NAME = "traces";
 
     private static final int BACKLOG = 1024;
+    private static final int PAGE_NAMES = 1000;
+    private static final Pattern ACCESS_KEY = Pattern.compile("Credential=([^/]+)/");
+    private static final Pattern KEY = Pattern.compile("<Key>([^<]+)</Key>");
     private static final DateTimeFormatter HTTP_DATE =
             DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
@@ -58,7 +70,7 @@ final class SlowBucket implements AutoCloseable {
     }
 
     private final ObjectStore objects;
-    private final Duration delay;
+    private final ClonedBlocks clones;
     private final HttpServer server;
     private final Map<String, SortedMap<Integer, byte[]>> uploads = new ConcurrentHashMap<>();
     private final LongAdder reads = new LongAdder();
@@ -66,13 +78,44 @@ final class SlowBucket implements AutoCloseable {
     private final LongAdder writes = new LongAdder();
     private final LongAdder bytes = new LongAdder();
 
+    private final Map<String, Counts> byAccessKey = new ConcurrentHashMap<>();
+    private volatile Duration delay = Duration.ZERO;
+
+    /**
+     * The requests of one client, without those for the scheduler's lease, which never stop.
+     *
+     * @param writes all that change the bucket, deletions included
+     * @param bytes of the objects that were read
+     */
+    record Counts(long reads, long listings, long writes, long bytes) {
+        static final Counts NONE = new Counts(0, 0, 0, 0);
+
+        Counts plus(Counts more) {
+            return new Counts(
+                    reads + more.reads,
+                    listings + more.listings,
+                    writes + more.writes,
+                    bytes + more.bytes);
+        }
+
+        Counts since(Counts before) {
+            return plus(new Counts(-before.reads, -before.listings, -before.writes, -before.bytes));
+        }
+    }
+
     /** Serves on a free port. */
     SlowBucket(Path folder, Duration delay) throws IOException {
-        this.objects = new LocalObjectStore(folder);
+        this(folder, new ClonedBlocks(), 0);
         this.delay = delay;
+    }
+
+    /** Serves clones too, at first without a delay. All writes go to the folder. */
+    SlowBucket(Path folder, ClonedBlocks clones, int port) throws IOException {
+        this.objects = new LocalObjectStore(folder);
+        this.clones = clones;
         server =
                 HttpServer.create(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BACKLOG);
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BACKLOG);
         server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
         server.createContext("/" + NAME, this::serve);
         server.start();
@@ -101,11 +144,48 @@ final class SlowBucket implements AutoCloseable {
         return bytes.sum();
     }
 
+    /** The requests with an access key so far. */
+    Counts counts(String accessKey) {
+        return byAccessKey.getOrDefault(accessKey, Counts.NONE);
+    }
+
+    void setDelay(Duration value) {
+        delay = value;
+    }
+
+    /** Waits until the {@link #counts} have not changed for some time. */
+    void awaitQuiet(Duration time) throws InterruptedException {
+        Map<String, Counts> seen = Map.copyOf(byAccessKey);
+        long since = System.nanoTime();
+        while (System.nanoTime() - since < time.toNanos()) {
+            Thread.sleep(100);
+            if (!seen.equals(byAccessKey)) {
+                seen = Map.copyOf(byAccessKey);
+                since = System.nanoTime();
+            }
+        }
+    }
+
+    private void count(HttpExchange exchange, String key, Counts more) {
+        String authorization = exchange.getRequestHeaders().getFirst("Authorization");
+        Matcher accessKey = ACCESS_KEY.matcher(String.valueOf(authorization));
+        if (accessKey.find() && (key.isEmpty() || key.contains("/"))) {
+            byAccessKey.merge(accessKey.group(1), more, Counts::plus);
+        }
+    }
+
     private void serve(HttpExchange exchange) throws IOException {
         try (exchange) {
             String key = key(exchange.getRequestURI().getPath());
             Map<String, String> query = query(exchange.getRequestURI().getRawQuery());
             Thread.sleep(delay);
+            boolean changes = !Set.of("GET", "HEAD").contains(exchange.getRequestMethod());
+            count(
+                    exchange,
+                    key,
+                    changes
+                            ? new Counts(0, 0, 1, 0)
+                            : key.isEmpty() ? new Counts(0, 1, 0, 0) : new Counts(1, 0, 0, 0));
             try {
                 switch (exchange.getRequestMethod()) {
                     case "GET", "HEAD" -> {
@@ -117,7 +197,13 @@ final class SlowBucket implements AutoCloseable {
                         }
                     }
                     case "PUT" -> put(exchange, key, query);
-                    case "POST" -> beginOrCompleteUpload(exchange, key, query.get("uploadId"));
+                    case "POST" -> {
+                        if (query.containsKey("delete")) {
+                            deleteAll(exchange);
+                        } else {
+                            beginOrCompleteUpload(exchange, key, query.get("uploadId"));
+                        }
+                    }
                     case "DELETE" -> delete(exchange, key, query.get("uploadId"));
                     default -> refuse(exchange, 501, "NotImplemented");
                 }
@@ -145,7 +231,7 @@ final class SlowBucket implements AutoCloseable {
     }
 
     private void read(HttpExchange exchange, String key) throws IOException {
-        ObjectInfo object = objects.stat(key);
+        ObjectInfo object = stat(key);
         Headers headers = exchange.getResponseHeaders();
         headers.set("ETag", etag(object));
         headers.set("Last-Modified", HTTP_DATE.format(object.modified()));
@@ -164,10 +250,23 @@ final class SlowBucket implements AutoCloseable {
             headers.set("Content-Range", "bytes " + from + "-" + last + "/" + object.size());
         }
         int length = Math.toIntExact(last + 1 - from);
-        ByteBuffer content = objects.open(key, object.size()).read(from, length);
+        ByteBuffer content = content(object, from, length);
         bytes.add(length);
+        count(exchange, key, new Counts(0, 0, 0, length));
         exchange.sendResponseHeaders(range == null ? 200 : 206, length == 0 ? -1 : length);
         exchange.getResponseBody().write(content.array(), content.arrayOffset(), length);
+    }
+
+    private ObjectInfo stat(String key) throws IOException {
+        Optional<ClonedBlocks.Content> cloned = clones.find(key);
+        return cloned.isPresent() ? cloned.get().info() : objects.stat(key);
+    }
+
+    private ByteBuffer content(ObjectInfo object, long from, int length) throws IOException {
+        Optional<ClonedBlocks.Content> cloned = clones.find(object.key());
+        return cloned.isPresent()
+                ? cloned.get().read(from, length)
+                : objects.open(object.key(), object.size()).read(from, length);
     }
 
     private void list(HttpExchange exchange, Map<String, String> query) throws IOException {
@@ -177,24 +276,43 @@ final class SlowBucket implements AutoCloseable {
         }
         String prefix = query.getOrDefault("prefix", "");
         String folder = prefix.substring(0, prefix.lastIndexOf('/') + 1);
-        String after = query.getOrDefault("start-after", query.getOrDefault("marker", ""));
+        String start = query.getOrDefault("start-after", query.getOrDefault("marker", ""));
+        String after = Comparators.max(query.getOrDefault("continuation-token", start), prefix);
         boolean delimited = !query.getOrDefault("delimiter", "").isEmpty();
-        StringBuilder found = new StringBuilder(element("IsTruncated", "false"));
-        String lastFolder = "";
-        for (ObjectInfo object : objects.list(folder)) {
-            String key = object.key();
-            if (!key.startsWith(prefix) || key.compareTo(after) <= 0) {
-                continue;
-            }
-            int slash = delimited ? key.indexOf('/', prefix.length()) : -1;
+        NavigableMap<String, ObjectInfo> stored = new TreeMap<>();
+        objects.list(folder).forEach(object -> stored.put(object.key(), object));
+        StringBuilder found = new StringBuilder();
+        Optional<ObjectInfo> next = next(stored, prefix, after);
+        for (int names = 0; next.isPresent() && names < PAGE_NAMES; names++) {
+            after = next.get().key();
+            int slash = delimited ? after.indexOf('/', prefix.length()) : -1;
             if (slash < 0) {
-                found.append(element("Contents", describe(object)));
-            } else if (!key.substring(0, slash + 1).equals(lastFolder)) {
-                lastFolder = key.substring(0, slash + 1);
-                found.append(element("CommonPrefixes", text("Prefix", lastFolder)));
+                found.append(element("Contents", describe(next.get())));
+            } else {
+                found.append(
+                        element("CommonPrefixes", text("Prefix", after.substring(0, slash + 1))));
+                after = after.substring(0, slash + 1) + '~';
             }
+            next = next(stored, prefix, after);
+        }
+        found.append(text("IsTruncated", next.isPresent()));
+        if (next.isPresent()) {
+            found.append(
+                    text(
+                            query.containsKey("list-type") ? "NextContinuationToken" : "NextMarker",
+                            after));
         }
         answer(exchange, 200, element("ListBucketResult", found.toString()));
+    }
+
+    /** The first object with a prefix after a name, of the folder or of the clones. */
+    private Optional<ObjectInfo> next(
+            NavigableMap<String, ObjectInfo> stored, String prefix, String after) {
+        return Stream.concat(
+                        Stream.ofNullable(stored.higherEntry(after)).map(Map.Entry::getValue),
+                        clones.after(after).stream())
+                .min(Comparator.comparing(ObjectInfo::key))
+                .filter(object -> object.key().startsWith(prefix));
     }
 
     private static String describe(ObjectInfo object) {
@@ -214,7 +332,9 @@ final class SlowBucket implements AutoCloseable {
             exchange.getResponseHeaders().set("ETag", '"' + part + '"');
             exchange.sendResponseHeaders(200, -1);
         } else if (source != null) {
-            byte[] content = objects.get(key(URLDecoder.decode(source, UTF_8)));
+            ObjectInfo copied = stat(key(URLDecoder.decode(source, UTF_8)));
+            byte[] content = new byte[Math.toIntExact(copied.size())];
+            content(copied, 0, content.length).get(content);
             write(exchange, key, List.of(content), "CopyObjectResult");
         } else {
             write(exchange, key, List.of(body(exchange)), "");
@@ -251,6 +371,7 @@ final class SlowBucket implements AutoCloseable {
             }
             out.commit();
         }
+        clones.delete(key);
         ObjectInfo object = objects.stat(key);
         exchange.getResponseHeaders().set("ETag", etag(object));
         String body = element(result, text("Bucket", NAME) + describe(object));
@@ -259,7 +380,7 @@ final class SlowBucket implements AutoCloseable {
 
     private String currentEtag(String key) throws IOException {
         try {
-            return etag(objects.stat(key));
+            return etag(stat(key));
         } catch (NoSuchObjectException e) {
             return "";
         }
@@ -267,11 +388,22 @@ final class SlowBucket implements AutoCloseable {
 
     private void delete(HttpExchange exchange, String key, String upload) throws IOException {
         if (upload == null) {
+            clones.delete(key);
             objects.delete(key);
         } else {
             uploads.remove(upload);
         }
         exchange.sendResponseHeaders(204, -1);
+    }
+
+    private void deleteAll(HttpExchange exchange) throws IOException {
+        StringBuilder deleted = new StringBuilder();
+        for (Matcher key = KEY.matcher(new String(body(exchange), UTF_8)); key.find(); ) {
+            clones.delete(key.group(1));
+            objects.delete(key.group(1));
+            deleted.append(element("Deleted", key.group()));
+        }
+        answer(exchange, 200, element("DeleteResult", deleted.toString()));
     }
 
     /** The content of a request, also if it comes in signed chunks ("aws-chunked"). */

@@ -1,6 +1,7 @@
 # A component of LocalCluster, which fills in the names in angle brackets.
 # Only Tempo needs memberlist, usage_report, and most of the rings and folders.
 usage_report: {reporting_enabled: false}
+multitenancy_enabled: <tenants>
 stream_over_http_enabled: true
 server:
   http_listen_address: 127.0.0.1
@@ -40,20 +41,23 @@ metrics_generator:
   storage: {path: "<folder>/generator"}
 query_frontend:
   query_end_cutoff: 0s
+  search: {max_duration: 0s}
+  metrics: {max_duration: 0s}
 querier:
   frontend_worker: {frontend_address: "127.0.0.1:<frontend>"}
 backend_scheduler:
   local_work_path: "<folder>"
 backend_worker:
+  compaction: {block_retention: <retention>}
   backend_scheduler_addr: 127.0.0.1:<scheduler>
   ring: {instance_addr: 127.0.0.1}
 storage:
   trace:
     backend: <backend>
-    blocklist_poll: 30s
+    blocklist_poll: <poll>
     wal: {path: "<folder>/wal"}
     local: {path: "<blocks>"}
-    s3: {endpoint: "<s3>", bucket: traces, region: local, access_key: tempo, secret_key: tempo, insecure: true, forcepathstyle: true}
+    s3: {endpoint: "<s3>", bucket: traces, region: local, access_key: <name>, secret_key: tempo, insecure: true, forcepathstyle: true}
 overrides:
   defaults:
     ingestion: {rate_limit_bytes: 1000000000, burst_size_bytes: 1000000000, max_traces_per_user: 0}

@@ -1,0 +1,157 @@
+package io.tempo.benchmarks;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The processes that serve the blocks of a {@link SlowBucket}, in either deployment mode. */
+interface Deployment extends AutoCloseable {
+
+    /** The running processes by target, which is also their access key in the bucket. */
+    Map<String, Process> processes();
+
+    /** A client of a process, which stays open as long as this deployment. */
+    ServerApi api(String target);
+
+    /** The target that takes queries. */
+    String frontend();
+
+    /** Restarts the processes that run queries, which empties their caches. */
+    void restartQueryPath() throws IOException, InterruptedException;
+
+    @Override
+    void close();
+
+    /**
+     * Starts a process in monolithic mode.
+     *
+     * @param retentionHours how long blocks are kept
+     */
+    static Deployment monolithic(
+            List<String> command,
+            Path folder,
+            SlowBucket bucket,
+            ClusterOptions options,
+            long retentionHours)
+            throws IOException, InterruptedException {
+        String settings =
+                """
+                query_frontend:
+                  query_end_cutoff: 0s
+                  search: {max_duration: 0s}
+                  metrics: {max_duration: 0s}
+                backend_worker:
+                  compaction: {block_retention: %dh}
+                """
+                        .formatted(retentionHours);
+        return new Monolithic(
+                ServerSetup.withRarePolls(command, folder, bucket, settings, options));
+    }
+
+    /** Starts a broker, and the components that store and query blocks, in microservices mode. */
+    static Deployment microservices(
+            List<String> command,
+            Path folder,
+            SlowBucket bucket,
+            ClusterOptions options,
+            long retentionHours)
+            throws IOException, InterruptedException {
+        LocalCluster cluster =
+                new LocalCluster(
+                        ServerSetup.absolute(command),
+                        folder,
+                        options,
+                        List.of(
+                                "query-frontend",
+                                "querier",
+                                "backend-scheduler",
+                                "backend-worker",
+                                "live-store"),
+                        Map.of("tenants", true, "poll", "1h", "retention", retentionHours + "h"));
+        try {
+            cluster.start("127.0.0.1:" + bucket.port());
+            return new Microservices(cluster);
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            cluster.close();
+            throw e;
+        }
+    }
+
+    /** One process with {@code -target=all}. */
+    final class Monolithic implements Deployment {
+        private final ServerSetup setup;
+        private MeasuredServer server;
+
+        private Monolithic(ServerSetup setup) throws IOException, InterruptedException {
+            this.setup = setup;
+            this.server = setup.start();
+        }
+
+        @Override
+        public Map<String, Process> processes() {
+            return Map.of(frontend(), server.process());
+        }
+
+        @Override
+        public ServerApi api(String target) {
+            return setup.api();
+        }
+
+        @Override
+        public String frontend() {
+            return "all";
+        }
+
+        @Override
+        public void restartQueryPath() throws IOException, InterruptedException {
+            server.stop();
+            server = setup.start();
+        }
+
+        @Override
+        public void close() {
+            server.kill();
+            setup.close();
+        }
+    }
+
+    /** One process for each component. */
+    final class Microservices implements Deployment {
+        private final LocalCluster cluster;
+        private final Map<String, ServerApi> apis = new LinkedHashMap<>();
+
+        private Microservices(LocalCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        @Override
+        public Map<String, Process> processes() {
+            Map<String, Process> components = cluster.processes();
+            components.keySet().retainAll(LocalCluster.TARGETS);
+            return components;
+        }
+
+        @Override
+        public ServerApi api(String target) {
+            return apis.computeIfAbsent(target, cluster::api);
+        }
+
+        @Override
+        public String frontend() {
+            return "query-frontend";
+        }
+
+        @Override
+        public void restartQueryPath() throws IOException, InterruptedException {
+            cluster.restart(List.of(frontend(), "querier"));
+        }
+
+        @Override
+        public void close() {
+            apis.values().forEach(ServerApi::close);
+            cluster.close();
+        }
+    }
+}
