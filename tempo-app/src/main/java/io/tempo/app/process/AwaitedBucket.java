@@ -20,6 +20,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * A bucket that could not be opened at the start, although it has worked before. All calls fail
@@ -135,6 +137,11 @@ final class AwaitedBucket implements ObjectStore {
     }
 
     @Override
+    public void forEach(String prefix, Consumer<ObjectInfo> action) throws IOException {
+        store().forEach(prefix, action);
+    }
+
+    @Override
     public List<String> listFolders(String prefix) throws IOException {
         return store().listFolders(prefix);
     }
@@ -162,6 +169,12 @@ final class AwaitedBucket implements ObjectStore {
     @Override
     public void delete(String key) throws IOException {
         store().delete(key);
+    }
+
+    @Override
+    public Map<String, IOException> deleteAll(List<String> keys, int concurrency)
+            throws IOException {
+        return store().deleteAll(keys, concurrency);
     }
 
     @Override

@@ -88,6 +88,9 @@ final class StoredBlocks {
                         tenant -> builds.getAsBoolean(),
                         shell.clock(),
                         shell.metrics());
+        if (shell.config().target() == Target.QUERY_FRONTEND) {
+            poller.startFromFreshIndexes();
+        }
         Supplier<Long> bytes = Suppliers.memoizeWithExpiration(blocks::memoryBytes, Duration.ofSeconds(10));
         shell.memory().pool().count("block_list", bytes::get);
         shell.onStart("reading the list of blocks", poller::start);

@@ -8,6 +8,7 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
+import io.tempo.backend.scheduler.state.SchedulerSettings;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits.TraceRetention;
@@ -16,6 +17,8 @@ import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.core.testing.FullSuite;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -24,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Compaction of small blocks across windows, when the store has many blocks. */
 class ManyBlocksTest {
@@ -77,6 +81,72 @@ class ManyBlocksTest {
             assertThat(blocks.live().stream().mapToLong(BlockMeta::totalObjects).sum())
                     .isEqualTo(received.stream().filter(time -> !time.isBefore(first)).count());
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {32, 256})
+    void deletingABlockTakesTwoRequestsAndAShareOfABatch(int blocks) throws IOException {
+        world.tiered = true;
+        Simulation.Server server = start(SchedulerSettings.MANY_BLOCKS);
+        publishReceived(server, blocks);
+        pass(server, Duration.ofMinutes(10));
+        mergeMetas(server);
+        assertThat(server.list.blocks(TENANT).compacted()).hasSize(blocks);
+        AtomicInteger requests = new AtomicInteger();
+        world.objects.failWhen(
+                (operation, key) -> {
+                    if (key.matches("tenant/.*/.*") && !operation.equals("delete")) {
+                        requests.incrementAndGet();
+                    }
+                });
+
+        pass(server, HOUR.multipliedBy(2));
+
+        assertThat(server.list.blocks(TENANT).compacted()).isEmpty();
+        assertThat(world.objects.list("tenant/"))
+                .noneMatch(object -> object.key().endsWith(BlockStore.SUCCESSOR));
+        assertThat(requests.get()).isBetween(2 * blocks, 5 * blocks / 2);
+        assertThat(world.objects.batches()).isEqualTo(3 * Math.ceilDiv(blocks, 128));
+    }
+
+    @Test
+    void aBlockThatCannotBeDeletedKeepsItsMetaAndDoesNotStopItsBatch() throws IOException {
+        Simulation.Server server = start(SchedulerSettings.MANY_BLOCKS);
+        List<UUID> blocks = publishReceived(server, 4);
+        pass(server, Duration.ofMinutes(10));
+        mergeMetas(server);
+        String marker = BlockStore.key(TENANT, blocks.get(0), BlockStore.SUCCESSOR);
+        String data = BlockStore.key(TENANT, blocks.get(1), BlockStore.DATA);
+        world.objects.failWhen(
+                (operation, key) -> {
+                    if (operation.equals("delete") && List.of(marker, data).contains(key)) {
+                        throw new IOException("locked");
+                    }
+                });
+
+        pass(server, HOUR.multipliedBy(2));
+
+        assertThat(server.store.list(TENANT).compacted()).containsOnlyKeys(blocks.subList(0, 2));
+        assertThat(server.store.has(TENANT, blocks.get(0), BlockStore.DATA))
+                .as("a block that could still be restored is whole")
+                .isTrue();
+        world.objects.heal();
+        pass(server, HOUR.multipliedBy(2));
+        assertThat(server.store.list(TENANT).compacted()).isEmpty();
+    }
+
+    private List<UUID> publishReceived(Simulation.Server server, int count) throws IOException {
+        List<UUID> ids = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            Instant end = world.clock.instant().plusSeconds(i);
+            BlockMeta block =
+                    meta(new UUID(7, i), new BlockLineage(end, end, 0, 0, 1, List.of()), 1);
+            world.objects.put(
+                    BlockStore.key(TENANT, block.blockId(), BlockStore.DATA), new byte[1]);
+            server.store.publish(block);
+            ids.add(block.blockId());
+        }
+        return ids;
     }
 
     /** Does all jobs on metas alone: writing thousands of real blocks would take a minute. */

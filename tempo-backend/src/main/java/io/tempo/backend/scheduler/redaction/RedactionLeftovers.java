@@ -4,9 +4,9 @@ import io.tempo.backend.scheduler.retention.BlockDeleter;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.retry.Backoff;
-import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantListing;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -41,14 +41,9 @@ final class RedactionLeftovers {
     }
 
     private Set<UUID> list() throws IOException {
-        Set<UUID> found = new TreeSet<>();
-        for (ObjectInfo object : context.store().objects().list(tenant.value() + '/')) {
-            String key = object.key();
-            if (key.endsWith('/' + BlockStore.DATA)
-                    || key.endsWith('/' + BlockStore.COMPACTED_META)) {
-                BlockStore.blockOf(key).ifPresent(found::add);
-            }
-        }
+        TenantListing listing = TenantListing.of(context.store().objects(), tenant);
+        Set<UUID> found = new TreeSet<>(listing.having(BlockStore.DATA));
+        found.addAll(listing.having(BlockStore.COMPACTED_META));
         return found;
     }
 

@@ -1,12 +1,11 @@
 package io.tempo.backend.scheduler.retention;
 
+import com.google.common.collect.Lists;
+
 import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.Concurrently;
-import io.tempo.core.storage.ObjectInfo;
-import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.DeletedBlocks;
 import io.tempo.core.storage.blocks.KnownBlocks;
@@ -14,6 +13,7 @@ import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,16 +27,17 @@ public final class BlockDeleter {
 
     private static final long FULL_DISK_BYTES = 16 << 20;
 
+    /** Small enough that a batch is deleted within seconds of its checks. */
+    private static final int BATCH_BLOCKS = 128;
+
     private final Ledger ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
-    private final Successors successors;
 
     public BlockDeleter(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;
-        this.successors = new Successors(context);
     }
 
     /**
@@ -60,7 +61,11 @@ public final class BlockDeleter {
         return block.compactedTime().isBefore(oldest);
     }
 
-    /** Deletes blocks in parallel, as {@link #delete(TenantId, BlockMeta)}. */
+    /**
+     * Deletes blocks in batches, each as {@link #delete(TenantId, BlockMeta)} does.
+     *
+     * @throws IOException the first failure; the other blocks of its level are deleted
+     */
     public void delete(TenantId tenant, List<CompactedBlock> blocks) throws IOException {
         List<BlockMeta> metas = blocks.stream().map(CompactedBlock::meta).toList();
         record(tenant, metas);
@@ -69,10 +74,7 @@ public final class BlockDeleter {
                 new TreeMap<>(
                         metas.stream().collect(Collectors.groupingBy(BlockMeta::compactionLevel)));
         for (List<BlockMeta> level : byLevel.values()) {
-            Concurrently.forEach(
-                    level,
-                    context.settings().retentionConcurrency(),
-                    block -> deleteFiles(tenant, block));
+            deleteFiles(tenant, level);
         }
     }
 
@@ -85,7 +87,7 @@ public final class BlockDeleter {
      */
     long delete(TenantId tenant, BlockMeta block) throws IOException {
         record(tenant, List.of(block));
-        return deleteFiles(tenant, block);
+        return deleteFiles(tenant, List.of(block));
     }
 
     /** Only blocks of received spans can be written a second time under their id. */
@@ -110,32 +112,19 @@ public final class BlockDeleter {
         }
     }
 
-    private long deleteFiles(TenantId tenant, BlockMeta compacted) throws IOException {
-        UUID block = compacted.blockId();
-        BlockStore store = context.store();
-        List<ObjectInfo> objects = store.objects().list(BlockStore.key(tenant, block, ""));
-        String live = BlockStore.key(tenant, block, BlockStore.META);
-        String meta = BlockStore.key(tenant, block, BlockStore.COMPACTED_META);
-        if (ledger.state().busy().contains(block)
-                || objects.stream().anyMatch(object -> object.key().equals(live))
-                || !successors.allowDeleting(tenant, block)) {
-            return 0;
+    private long deleteFiles(TenantId tenant, List<BlockMeta> blocks) throws IOException {
+        long bytes = 0;
+        List<IOException> failures = new ArrayList<>();
+        // The inputs of a merge are neighbours in time, and share the check of their successor.
+        for (List<BlockMeta> some :
+                Lists.partition(RetentionPlan.oldestFirst(blocks), BATCH_BLOCKS)) {
+            DeletionBatch batch = new DeletionBatch(ledger, context, expired, tenant);
+            bytes += batch.delete(some);
+            batch.failure().ifPresent(failures::add);
         }
-        ledger.check();
-        successors.unlinkPredecessors(tenant, compacted);
-        successors.unlink(tenant, block);
-        expired.removeMarker(tenant, block);
-        for (ObjectInfo object : objects) {
-            if (!object.key().equals(meta)
-                    && !object.key().endsWith(ExpiredBlocks.MARKER)
-                    && !object.key().endsWith(Successors.MARKER)) {
-                store.objects().delete(object.key());
-            }
+        if (!failures.isEmpty()) {
+            throw failures.getFirst();
         }
-        store.objects().delete(meta);
-        store.forget(tenant, block);
-        context.blocks().update(tenant, List.of(), Set.of(), List.of(), Set.of(block));
-        context.metrics().deleted.increment();
-        return objects.stream().mapToLong(ObjectInfo::size).sum();
+        return bytes;
     }
 }

@@ -18,6 +18,7 @@ import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.StrandedBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
+import io.tempo.core.storage.blocks.TenantListing;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -191,7 +192,7 @@ public final class ExpiredBlocks {
         if (known.missing().isEmpty()) {
             return;
         }
-        StrandedBlocks stranded = new StrandedBlocks(store.objects().list(tenant.value() + '/'));
+        StrandedBlocks stranded = new StrandedBlocks(TenantListing.of(store.objects(), tenant));
         for (BlockMeta block : stranded.among(known.blocks(), store, tenant)) {
             UUID id = block.blockId();
             synchronized (jobLock) {

@@ -11,6 +11,7 @@ import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.UUID;
 
@@ -57,18 +58,14 @@ final class Successors {
         }
     }
 
-    /** Unlinks the blocks that were replaced by one that is about to be deleted. */
-    void unlinkPredecessors(TenantId tenant, BlockMeta block) throws IOException {
-        if (block.replaces().isEmpty()) {
-            return;
-        }
+    /** The blocks that may be linked to a block, and must be unlinked before it goes. */
+    Set<UUID> predecessors(TenantId tenant, BlockMeta block) {
         KnownBlocks known = context.blocks().known(tenant);
-        Set<UUID> listed = known.blocks().ids();
-        for (UUID replaced : block.replaces()) {
-            if (listed.contains(replaced) || !known.missing().isEmpty()) {
-                unlink(tenant, replaced);
-            }
+        Set<UUID> linked = new LinkedHashSet<>(block.replaces());
+        if (known.missing().isEmpty()) {
+            linked.removeIf(replaced -> !known.blocks().exists(replaced));
         }
+        return linked;
     }
 
     /** An interrupted copy can leave a file out, or cut it short. */
@@ -85,14 +82,25 @@ final class Successors {
         }
     }
 
-    /** Whether the store has the successor of a compacted block now, or the block needs none. */
-    boolean allowDeleting(TenantId tenant, UUID block) throws IOException {
-        UUID successor = store.successor(tenant, block).orElse(null);
-        if (successor == null) {
-            return true;
+    /** What the store has of a successor. */
+    enum Presence {
+        COMPLETE,
+        INCOMPLETE,
+        MISSING
+    }
+
+    /** Asks the store about a successor. */
+    Presence presence(TenantId tenant, UUID successor) throws IOException {
+        if (!store.hasMeta(tenant, successor)) {
+            return Presence.MISSING;
         }
-        if (store.hasMeta(tenant, successor)) {
-            return hasAllData(tenant, successor);
+        return hasAllData(tenant, successor) ? Presence.COMPLETE : Presence.INCOMPLETE;
+    }
+
+    /** Whether the spans of a compacted block that names a successor are safe without it. */
+    boolean allowDeleting(TenantId tenant, UUID block, UUID successor, Presence presence) {
+        if (presence != Presence.MISSING) {
+            return presence == Presence.COMPLETE;
         }
         // A later merge may have the spans.
         TenantBlocks listed = context.blocks().blocks(tenant);

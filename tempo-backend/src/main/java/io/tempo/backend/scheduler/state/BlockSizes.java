@@ -6,7 +6,6 @@ import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
-import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
@@ -63,11 +62,13 @@ public final class BlockSizes {
 
     private Map<String, Long> bytesByFolder(String prefix) throws IOException {
         Map<String, Long> bytes = new HashMap<>();
-        for (ObjectInfo object : objects.list(prefix)) {
-            String key = object.key();
-            long size = key.endsWith('/' + IndexStore.BLOCK_INDEX) ? 0 : object.size();
-            bytes.merge(key.substring(0, key.lastIndexOf('/') + 1), size, Long::sum);
-        }
+        objects.forEach(
+                prefix,
+                object -> {
+                    String key = object.key();
+                    long size = key.endsWith('/' + IndexStore.BLOCK_INDEX) ? 0 : object.size();
+                    bytes.merge(key.substring(0, key.lastIndexOf('/') + 1), size, Long::sum);
+                });
         return bytes;
     }
 

@@ -363,21 +363,23 @@ public final class IndexStore {
     public IndexCatalog survey(TenantId tenant) throws IOException {
         Map<UUID, IndexEntry> ofBlocks = new ConcurrentHashMap<>();
         Set<UUID> large = new HashSet<>();
-        for (ObjectInfo object : objects.list(tenant.value() + '/')) {
-            if (object.key().endsWith('/' + BLOCK_INDEX)) {
-                BlockStore.blockOf(object.key())
-                        .ifPresent(
-                                block ->
-                                        ofBlocks.put(
-                                                block,
-                                                new IndexEntry(
-                                                        object.key(),
-                                                        object.size(),
-                                                        List.of(block))));
-            } else if (object.size() >= LEAST_EARLY_BYTES) {
-                BlockStore.blockOf(object.key()).ifPresent(large::add);
-            }
-        }
+        objects.forEach(
+                tenant.value() + '/',
+                object -> {
+                    if (object.key().endsWith('/' + BLOCK_INDEX)) {
+                        BlockStore.blockOf(object.key())
+                                .ifPresent(
+                                        block ->
+                                                ofBlocks.put(
+                                                        block,
+                                                        new IndexEntry(
+                                                                object.key(),
+                                                                object.size(),
+                                                                List.of(block))));
+                    } else if (object.size() >= LEAST_EARLY_BYTES) {
+                        BlockStore.blockOf(object.key()).ifPresent(large::add);
+                    }
+                });
         large.retainAll(ofBlocks.keySet());
         Concurrently.forEach(
                 large,

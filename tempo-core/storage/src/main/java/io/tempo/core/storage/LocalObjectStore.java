@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * Objects as files below one directory, a key being the path.
@@ -116,14 +117,19 @@ public final class LocalObjectStore implements ObjectStore {
 
     @Override
     public List<ObjectInfo> list(String prefix) throws IOException {
-        ObjectKeys.checkPrefix(prefix);
-        Path from = prefix.isEmpty() ? root : root.resolve(prefix);
         List<ObjectInfo> found = new ArrayList<>();
-        if (Files.isDirectory(from)) {
-            Files.walkFileTree(from, new Collector(found));
-        }
+        forEach(prefix, found::add);
         found.sort(Comparator.comparing(ObjectInfo::key));
         return found;
+    }
+
+    @Override
+    public void forEach(String prefix, Consumer<ObjectInfo> action) throws IOException {
+        ObjectKeys.checkPrefix(prefix);
+        Path from = prefix.isEmpty() ? root : root.resolve(prefix);
+        if (Files.isDirectory(from)) {
+            Files.walkFileTree(from, new Collector(action));
+        }
     }
 
     @Override
@@ -365,9 +371,9 @@ public final class LocalObjectStore implements ObjectStore {
 
     private final class Collector extends SimpleFileVisitor<Path> {
         private final String separator = root.getFileSystem().getSeparator();
-        private final List<ObjectInfo> found;
+        private final Consumer<ObjectInfo> found;
 
-        Collector(List<ObjectInfo> found) {
+        Collector(Consumer<ObjectInfo> found) {
             this.found = found;
         }
 
@@ -382,7 +388,7 @@ public final class LocalObjectStore implements ObjectStore {
         public FileVisitResult visitFile(Path file, BasicFileAttributes a) {
             if (a.isRegularFile() && !isScratch(file)) {
                 String key = root.relativize(file).toString().replace(separator, "/");
-                found.add(new ObjectInfo(key, a.size(), a.lastModifiedTime().toInstant()));
+                found.accept(new ObjectInfo(key, a.size(), a.lastModifiedTime().toInstant()));
             }
             return FileVisitResult.CONTINUE;
         }

@@ -5,7 +5,10 @@ import io.tempo.core.parquet.RangeReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * Objects by key, as a bucket has them: written whole, read whole or by ranges, listed by prefix.
@@ -57,6 +60,14 @@ public interface ObjectStore extends AutoCloseable {
      * @param prefix "" for all, otherwise it ends with "/"
      */
     List<ObjectInfo> list(String prefix) throws IOException;
+
+    /**
+     * Gives the objects of {@link #list} to an action without keeping them, since a tenant can have
+     * millions. They come in no particular order and one at a time, but possibly on other threads.
+     */
+    default void forEach(String prefix, Consumer<ObjectInfo> action) throws IOException {
+        list(prefix).forEach(action);
+    }
 
     /**
      * The distinct next elements of all keys below {@code prefix} that have a further element: what
@@ -112,6 +123,33 @@ public interface ObjectStore extends AutoCloseable {
 
     /** Removes an object; fine if there is none. */
     void delete(String key) throws IOException;
+
+    /**
+     * Deletes objects in no particular order, in batches where the store can. A failure does not
+     * stop the others.
+     *
+     * @param concurrency the most requests at a time
+     * @return why some could not be deleted, by key; empty if all are gone
+     * @throws IOException if the thread is interrupted
+     */
+    default Map<String, IOException> deleteAll(List<String> keys, int concurrency)
+            throws IOException {
+        Map<String, IOException> failures = new ConcurrentHashMap<>();
+        Concurrently.forEach(
+                keys,
+                concurrency,
+                key -> {
+                    try {
+                        delete(key);
+                    } catch (IOException e) {
+                        if (Thread.currentThread().isInterrupted()) {
+                            throw e;
+                        }
+                        failures.put(key, e);
+                    }
+                });
+        return failures;
+    }
 
     /**
      * As {@link #delete}, but leaves no noncurrent version in a versioned bucket, where the store

@@ -10,7 +10,9 @@ import io.tempo.core.storage.VersionedObject;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A store that fails when a test says so, before it has done anything or after it has done it. */
 public final class FaultyObjectStore implements ObjectStore {
@@ -28,6 +30,7 @@ public final class FaultyObjectStore implements ObjectStore {
     }
 
     private final ObjectStore inner;
+    private final AtomicInteger batches = new AtomicInteger();
     private volatile boolean limitsRewrites;
     private volatile Fault fault = (operation, key) -> {};
     private volatile Fault lateFault = (operation, key) -> {};
@@ -149,6 +152,20 @@ public final class FaultyObjectStore implements ObjectStore {
     @Override
     public Optional<ProcessLocks> locks() {
         return inner.locks();
+    }
+
+    @Override
+    public Map<String, IOException> deleteAll(List<String> keys, int concurrency)
+            throws IOException {
+        if (!keys.isEmpty()) {
+            batches.incrementAndGet();
+        }
+        return ObjectStore.super.deleteAll(keys, concurrency);
+    }
+
+    /** The calls of {@link #deleteAll} with any key so far. */
+    public int batches() {
+        return batches.get();
     }
 
     @Override

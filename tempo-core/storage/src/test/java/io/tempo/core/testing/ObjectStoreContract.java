@@ -184,6 +184,15 @@ public abstract class ObjectStoreContract {
     }
 
     @Test
+    void deletesSeveralAtOnce() throws IOException {
+        for (String key : List.of("t/a/1", "t/a/2", "t/b/1")) {
+            store.put(key, bytes("{}"));
+        }
+        assertThat(store.deleteAll(List.of("t/a/1", "never/was", "t/b/1"), 2)).isEmpty();
+        assertThat(store.list("")).extracting(ObjectInfo::key).containsExactly("t/a/2");
+    }
+
+    @Test
     void aReaderOfADeletedObjectFailsAsMissingOrReadsOn() throws IOException {
         store.put("t/data", bytes("content"));
         RangeReader reader = store.open("t/data");

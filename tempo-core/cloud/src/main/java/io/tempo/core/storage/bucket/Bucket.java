@@ -6,6 +6,7 @@ import io.tempo.core.storage.VersionedObject;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The API of one bucket, or of one container at Azure. Names are the bucket's own, including the
@@ -25,6 +26,9 @@ public interface Bucket extends AutoCloseable {
 
     /** Time limit of a conditional write; short, because leases are renewed with these. */
     Duration CONDITIONAL_WRITE_LIMIT = Duration.ofSeconds(15);
+
+    /** The most objects in one {@link #deleteBatch}; S3's limit. */
+    int MAX_BATCH = 1000;
 
     /**
      * The properties of an object.
@@ -114,6 +118,15 @@ public interface Bucket extends AutoCloseable {
     void copy(String from, String to) throws BucketException;
 
     void delete(String name) throws BucketException;
+
+    /**
+     * Deletes up to {@link #MAX_BATCH} objects with one request, if the store has such a request.
+     *
+     * @return the names whose deletion the store has confirmed
+     */
+    default Set<String> deleteBatch(List<String> names) throws BucketException {
+        return Set.of();
+    }
 
     /**
      * Permanently deletes the current version of an object. An earlier one may become current.

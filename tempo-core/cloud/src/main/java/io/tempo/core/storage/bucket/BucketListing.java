@@ -12,8 +12,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -44,20 +46,35 @@ final class BucketListing {
     }
 
     List<ObjectInfo> objects(String prefix) throws IOException {
-        NavigableMap<String, ObjectInfo> found = new ConcurrentSkipListMap<>();
+        NavigableMap<String, ObjectInfo> found = new TreeMap<>();
+        forEach(prefix, object -> found.put(object.key(), object));
+        return new ArrayList<>(found.values());
+    }
+
+    /** Gives the objects to an action, one at a time. */
+    void forEach(String prefix, Consumer<ObjectInfo> action) throws IOException {
+        Object turn = new Object();
+        BiPredicate<Page, Range> take =
+                (page, range) -> {
+                    synchronized (turn) {
+                        return take(page, range, action);
+                    }
+                };
+        Range all = new Range("", null);
         Page last =
                 pages(
                         prefix,
                         false,
                         null,
-                        page -> add(page, null, found) && (concurrency == 1 || found.isEmpty()));
+                        page ->
+                                take.test(page, all)
+                                        && (concurrency == 1 || page.objects().isEmpty()));
         if (!last.isLast()) {
             Concurrently.forEach(
                     ranges(client.name(prefix), last.objects().getLast().key()),
                     concurrency,
-                    range -> pages(prefix, false, range.after, p -> add(p, range.last, found)));
+                    range -> pages(prefix, false, range.after, page -> take.test(page, range)));
         }
-        return new ArrayList<>(found.values());
     }
 
     List<String> folders(String prefix) throws IOException {
@@ -108,16 +125,16 @@ final class BucketListing {
         }
     }
 
-    /** Whether all names of a page are in the range, so that the next page may have more. */
-    private boolean add(Page page, String last, NavigableMap<String, ObjectInfo> found) {
+    /** Whether no name of a page is beyond the range, so that the next page may have more. */
+    private boolean take(Page page, Range range, Consumer<ObjectInfo> action) {
         for (ObjectInfo object : page.objects()) {
-            if (last != null && object.key().compareTo(last) > 0) {
+            if (range.last != null && object.key().compareTo(range.last) > 0) {
                 return false;
             }
-            // Some tools mark folders by empty objects.
-            if (!object.key().endsWith("/")) {
-                String key = client.key(object.key());
-                found.put(key, new ObjectInfo(key, object.size(), object.modified()));
+            // Some servers ignore where to start, and some tools mark folders by empty objects.
+            if (object.key().compareTo(range.after) > 0 && !object.key().endsWith("/")) {
+                action.accept(
+                        new ObjectInfo(client.key(object.key()), object.size(), object.modified()));
             }
         }
         return true;

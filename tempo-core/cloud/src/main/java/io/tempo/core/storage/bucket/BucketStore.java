@@ -1,5 +1,7 @@
 package io.tempo.core.storage.bucket;
 
+import com.google.common.collect.Lists;
+
 import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -17,8 +19,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -139,6 +145,12 @@ public abstract class BucketStore implements ObjectStore {
     }
 
     @Override
+    public final void forEach(String prefix, Consumer<ObjectInfo> action) throws IOException {
+        ObjectKeys.checkPrefix(prefix);
+        listing.forEach(prefix, action);
+    }
+
+    @Override
     public final List<String> listFolders(String prefix) throws IOException {
         return listing.folders(ObjectKeys.checkPrefix(prefix));
     }
@@ -185,6 +197,33 @@ public abstract class BucketStore implements ObjectStore {
             client.write("delete", ObjectKeys.check(key), Bucket.READ_LIMIT, Bucket::delete);
         } catch (NoSuchObjectException e) {
             // Never written, or deleted by an attempt whose response was lost.
+        }
+    }
+
+    @Override
+    public final Map<String, IOException> deleteAll(List<String> keys, int concurrency)
+            throws IOException {
+        List<String> left = new ArrayList<>();
+        for (List<String> batch : Lists.partition(keys, Bucket.MAX_BATCH)) {
+            List<String> names = batch.stream().map(ObjectKeys::check).map(client::name).toList();
+            Set<String> deleted =
+                    batch.size() > 1 ? deleteBatch(batch.getFirst(), names) : Set.of();
+            batch.stream().filter(key -> !deleted.contains(client.name(key))).forEach(left::add);
+        }
+        // Single requests work on all servers, and their errors name the object.
+        return ObjectStore.super.deleteAll(left, concurrency);
+    }
+
+    private Set<String> deleteBatch(String firstKey, List<String> names) {
+        try {
+            return client.send(
+                    "delete a batch from",
+                    firstKey,
+                    Bucket.READ_LIMIT,
+                    (from, _) -> from.deleteBatch(names));
+        } catch (IOException e) {
+            LOG.debug("deleting objects one by one: {}", e.getMessage());
+            return Set.of();
         }
     }
 

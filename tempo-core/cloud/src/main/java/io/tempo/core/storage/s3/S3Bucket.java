@@ -22,12 +22,15 @@ import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.CopyObjectRequest;
 import software.amazon.awssdk.services.s3.model.CreateMultipartUploadRequest;
 import software.amazon.awssdk.services.s3.model.DeleteObjectRequest;
+import software.amazon.awssdk.services.s3.model.DeleteObjectsRequest;
+import software.amazon.awssdk.services.s3.model.DeletedObject;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
@@ -36,8 +39,10 @@ import software.amazon.awssdk.utils.StringUtils;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** The requests that are made of one S3 bucket, each with its headers and time limit. */
 final class S3Bucket implements Bucket {
@@ -277,6 +282,21 @@ final class S3Bucket implements Bucket {
     @Override
     public void delete(String name) throws BucketException {
         delete(name, null);
+    }
+
+    @Override
+    public Set<String> deleteBatch(List<String> names) throws BucketException {
+        List<ObjectIdentifier> objects =
+                names.stream().map(name -> ObjectIdentifier.builder().key(name).build()).toList();
+        DeleteObjectsRequest request =
+                DeleteObjectsRequest.builder()
+                        .bucket(bucket)
+                        .delete(delete -> delete.objects(objects))
+                        .overrideConfiguration(asking)
+                        .build();
+        return send(() -> client.deleteObjects(request)).deleted().stream()
+                .map(DeletedObject::key)
+                .collect(Collectors.toSet());
     }
 
     @Override

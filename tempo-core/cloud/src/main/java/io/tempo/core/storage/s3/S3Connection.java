@@ -41,6 +41,7 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
 import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
+import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.S3Configuration;
@@ -99,6 +100,8 @@ final class S3Connection {
                             // What only newer servers know is used only where S3 demands it.
                             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                            // Older servers demand Content-MD5 for a batch of deletions.
+                            .addPlugin(LegacyMd5Plugin.create())
                             .overrideConfiguration(
                                     o ->
                                             o.retryStrategy(AwsRetryStrategy.doNotRetry())

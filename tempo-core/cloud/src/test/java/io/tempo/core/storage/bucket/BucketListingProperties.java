@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Random;
@@ -47,9 +48,13 @@ class BucketListingProperties {
                 new BucketSettings(
                         "", 1, backoff, Duration.ZERO, 0, concurrency, PartSizes.of(0), 1, 0);
 
-        assertThat(new BucketListing(new BucketClient(bucket, settings), concurrency).objects("t/"))
-                .extracting(ObjectInfo::key)
-                .containsExactlyElementsOf(names.stream().filter(n -> !n.endsWith("/")).toList());
+        BucketListing listing = new BucketListing(new BucketClient(bucket, settings), concurrency);
+        List<String> expected = names.stream().filter(n -> !n.endsWith("/")).toList();
+
+        assertThat(listing.objects("t/")).extracting(ObjectInfo::key).isEqualTo(expected);
+        List<String> streamed = new ArrayList<>();
+        listing.forEach("t/", object -> streamed.add(object.key()));
+        assertThat(streamed).containsExactlyInAnyOrderElementsOf(expected);
     }
 
     private static Page page(

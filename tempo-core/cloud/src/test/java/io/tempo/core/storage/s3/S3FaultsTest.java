@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.S3Faults;
@@ -32,11 +33,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 
 /** Harm between the store and the server: nothing is lost, nothing is done by halves. */
 @Order(1)
@@ -72,6 +75,38 @@ class S3FaultsTest {
     void close() throws IOException {
         store.close();
         faults.close();
+    }
+
+    @Test
+    void objectsAreDeletedWithOneRequestForAThousand() throws IOException {
+        List<String> keys = IntStream.range(0, 1_500).mapToObj(i -> "t/" + i).toList();
+        store.put(keys.getFirst(), new byte[1]);
+        store.put(keys.getLast(), new byte[1]);
+
+        assertThat(store.deleteAll(keys, 4)).isEmpty();
+
+        assertThat(store.list("")).isEmpty();
+        assertThat(faults.count("DELETE")).isZero();
+        assertThat(faults.requests().stream().filter(r -> r.method().equals("POST")))
+                .hasSize(2)
+                .allMatch(request -> request.header("Content-MD5").isPresent());
+    }
+
+    @Test
+    void aRefusedBatchIsDeletedOneByOne() throws IOException {
+        List<String> keys = List.of("t/a", "t/locked", "t/z");
+        for (String key : keys) {
+            store.put(key, new byte[1]);
+        }
+        faults.refuse(
+                request ->
+                        request.method().equals("POST") || request.path().endsWith("locked")
+                                ? Optional.of(S3Faults.Refusal.error("403 Forbidden", "AccessDenied", "no"))
+                                : Optional.empty());
+
+        assertThat(store.deleteAll(keys, 4)).containsOnlyKeys("t/locked");
+
+        assertThat(store.list("")).extracting(ObjectInfo::key).containsExactly("t/locked");
     }
 
     /** Each request meets this fate when it is made for the first time. */

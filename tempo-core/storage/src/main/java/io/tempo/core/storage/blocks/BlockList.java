@@ -31,6 +31,7 @@ public final class BlockList {
 
     private static final long META_BYTES = 300;
     private static final long REPLACED_ID_BYTES = 22;
+    private static final long CHECKSUM_BYTES = 20;
 
     /**
      * A poll may see less than the one before: one that reads the index that another process has
@@ -111,6 +112,7 @@ public final class BlockList {
             bytes += META_BYTES * state.blocks.compacted().size();
             for (BlockMeta meta : state.blocks.live()) {
                 bytes += META_BYTES + REPLACED_ID_BYTES * meta.replaces().size();
+                bytes += CHECKSUM_BYTES * meta.bloomChecksums().size();
             }
         }
         return bytes;

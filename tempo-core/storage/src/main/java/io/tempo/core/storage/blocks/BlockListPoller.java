@@ -97,6 +97,15 @@ public final class BlockListPoller implements AutoCloseable {
         return PollAges.reliableFor(interval);
     }
 
+    /**
+     * Lets the first poll of a tenant with many blocks use its index instead of a listing, if that
+     * is less than an interval old. Only for a process whose queries get the spans of newer blocks
+     * from live-stores in other processes.
+     */
+    public void startFromFreshIndexes() {
+        tenantPoll.startFromFreshIndexes();
+    }
+
     /** Polls once, now, and then again and again on a thread of its own. */
     public void start() {
         task.runOnce();

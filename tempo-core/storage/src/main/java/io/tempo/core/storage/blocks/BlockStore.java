@@ -16,6 +16,7 @@ import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
 
 import java.io.IOException;
@@ -26,9 +27,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -168,31 +166,7 @@ public final class BlockStore implements AutoCloseable {
 
     /** The blocks of a tenant, by one listing. */
     public BlockIds list(TenantId tenant) throws IOException {
-        return blockIds(tenant, objects.list(tenant.value() + '/'));
-    }
-
-    static BlockIds blockIds(TenantId tenant, List<ObjectInfo> listing) {
-        int from = tenant.value().length() + 1;
-        Set<UUID> live = new LinkedHashSet<>();
-        Map<UUID, Instant> compacted = new LinkedHashMap<>();
-        for (ObjectInfo object : listing) {
-            String key = object.key();
-            int slash = key.indexOf('/', from);
-            if (slash < 0) {
-                continue;
-            }
-            String name = key.substring(slash + 1);
-            boolean isLive = name.equals(META);
-            if (isLive || name.equals(COMPACTED_META)) {
-                UUID id = uuid(key.substring(from, slash));
-                if (id != null && isLive) {
-                    live.add(id);
-                } else if (id != null) {
-                    compacted.put(id, object.modified());
-                }
-            }
-        }
-        return new BlockIds(live, compacted);
+        return TenantListing.of(objects, tenant).ids();
     }
 
     /**
@@ -200,31 +174,20 @@ public final class BlockStore implements AutoCloseable {
      * counts, and nothing that was written since some time.
      */
     public Set<UUID> remains(TenantId tenant, Instant since) throws IOException {
-        int from = tenant.value().length() + 1;
-        Set<UUID> folders = new LinkedHashSet<>();
-        List<ObjectInfo> listing = objects.list(tenant.value() + '/');
+        TenantListing listing = TenantListing.of(objects, tenant);
         StrandedBlocks stranded = new StrandedBlocks(listing);
-        Set<UUID> inUse = new HashSet<>(stranded.withoutMeta());
         Set<UUID> emptied = stranded.emptied(this, tenant);
-        for (ObjectInfo object : listing) {
-            String key = object.key();
-            int slash = key.indexOf('/', from);
-            UUID id = slash < 0 ? null : uuid(key.substring(from, slash));
-            if (id != null) {
-                folders.add(id);
-                String name = key.substring(slash + 1);
-                if ((name.equals(META) && !emptied.contains(id))
-                        || name.equals(COMPACTED_META)
-                        || !object.modified().isBefore(since)) {
-                    inUse.add(id);
-                }
-            }
-        }
-        folders.removeAll(inUse);
+        Set<UUID> folders = listing.unchangedSince(since);
+        folders.removeIf(
+                id ->
+                        (listing.has(id, META) && !emptied.contains(id))
+                                || listing.has(id, COMPACTED_META)
+                                || stranded.withoutMeta().contains(id));
         return folders;
     }
 
-    private static UUID uuid(String folder) {
+    /** Null if the name of a folder is not a block's. */
+    static UUID uuid(String folder) {
         if (folder.length() != 36) {
             return null;
         }
@@ -534,9 +497,8 @@ public final class BlockStore implements AutoCloseable {
     public void writeIndexesOfOwnFolders(Instant now) throws IOException {
         for (String folder : objects.listFolders("")) {
             if (List.of("@index", "@peers", DeletedBlocks.FOLDER).contains(folder)) {
-                objects.put(
-                        folder + '/' + TENANT_INDEX_JSON,
-                        TenantIndexCodec.writeJson(new TenantIndex(now, TenantBlocks.NONE)));
+                TenantIndex empty = new TenantIndex(now, TenantBlocks.NONE);
+                write(folder + '/' + TENANT_INDEX_JSON, empty, TenantIndexCodec::writeJson);
             }
         }
     }
@@ -549,8 +511,16 @@ public final class BlockStore implements AutoCloseable {
             objects.delete(protobuf);
             objects.delete(json);
         } else {
-            objects.put(protobuf, TenantIndexCodec.writeProtobuf(index));
-            objects.put(json, TenantIndexCodec.writeJson(index));
+            write(protobuf, index, TenantIndexCodec::writeProtobuf);
+            write(json, index, TenantIndexCodec::writeJson);
+        }
+    }
+
+    private void write(String key, TenantIndex index, TenantIndexCodec.Writer form)
+            throws IOException {
+        try (ObjectOutput out = objects.create(key)) {
+            form.write(index, out);
+            out.commit();
         }
     }
 

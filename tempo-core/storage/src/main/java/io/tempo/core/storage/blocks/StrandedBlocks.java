@@ -2,7 +2,6 @@ package io.tempo.core.storage.blocks;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.storage.ObjectInfo;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,29 +23,15 @@ public final class StrandedBlocks {
     private final Set<UUID> mayBeEmptied;
 
     /** From a listing of a tenant's objects. */
-    public StrandedBlocks(List<ObjectInfo> listing) {
-        linked = having(listing, BlockStore.SUCCESSOR);
-        Set<UUID> withData = having(listing, BlockStore.DATA);
-        Set<UUID> withMeta = having(listing, BlockStore.META);
-        withoutMeta = having(listing, BlockStore.META_COPY);
-        withoutMeta.retainAll(withData);
-        withoutMeta.removeAll(withMeta);
-        withoutMeta.removeAll(having(listing, BlockStore.COMPACTED_META));
-
-        mayBeEmptied = having(listing, BlockStore.RESTORED);
-        mayBeEmptied.retainAll(withMeta);
-        mayBeEmptied.removeAll(withData);
-    }
-
-    private static Set<UUID> having(List<ObjectInfo> listing, String name) {
-        String suffix = '/' + name;
-        Set<UUID> blocks = new HashSet<>();
-        for (ObjectInfo object : listing) {
-            if (object.key().endsWith(suffix)) {
-                BlockStore.blockOf(object.key()).ifPresent(blocks::add);
-            }
-        }
-        return blocks;
+    public StrandedBlocks(TenantListing listing) {
+        linked = listing.having(BlockStore.SUCCESSOR);
+        withoutMeta = listing.havingWithout(BlockStore.META_COPY, BlockStore.META);
+        withoutMeta.removeIf(
+                id ->
+                        !listing.has(id, BlockStore.DATA)
+                                || listing.has(id, BlockStore.COMPACTED_META));
+        mayBeEmptied = listing.havingWithout(BlockStore.RESTORED, BlockStore.DATA);
+        mayBeEmptied.removeIf(id -> !listing.has(id, BlockStore.META));
     }
 
     /** Published blocks of which only the copy of the meta is left. They count as compacted. */

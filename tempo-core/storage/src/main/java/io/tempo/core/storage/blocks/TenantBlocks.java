@@ -34,6 +34,9 @@ public final class TenantBlocks {
     /** Null until it is needed. */
     private volatile IdSet compactedIds;
 
+    /** The blocks that exist and are not live; null until it is needed. */
+    private volatile Set<UUID> otherIds;
+
     /** Null until it is needed. */
     private volatile List<Overlap> overlaps;
 
@@ -173,6 +176,19 @@ public final class TenantBlocks {
 
     public boolean isEmpty() {
         return live.isEmpty() && unmarked.isEmpty() && compacted.isEmpty();
+    }
+
+    /** Whether a block is among the {@link #ids}. */
+    public boolean exists(UUID block) {
+        Set<UUID> others = otherIds;
+        if (others == null) {
+            others =
+                    Stream.concat(unmarked.stream(), compacted.stream().map(CompactedBlock::meta))
+                            .map(BlockMeta::blockId)
+                            .collect(Collectors.toUnmodifiableSet());
+            otherIds = others;
+        }
+        return others.contains(block) || isLive(block);
     }
 
     /** Ids of all existing blocks, live or not. */

@@ -1,8 +1,14 @@
 package io.tempo.core.storage.blocks;
 
+import com.github.benmanes.caffeine.cache.CacheLoader;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.LoadingCache;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
+import com.google.protobuf.WireFormat;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockVersion;
@@ -13,6 +19,9 @@ import io.tempo.core.storage.blocks.proto.TenantIndexProto.CompactedMeta;
 import io.tempo.core.storage.blocks.proto.TenantIndexProto.Index;
 import io.tempo.core.storage.blocks.proto.TenantIndexProto.Meta;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,21 +37,35 @@ final class TenantIndexProtobuf {
 
     private TenantIndexProtobuf() {}
 
-    static byte[] write(TenantIndex index) {
-        Index.Builder message = Index.newBuilder().setCreatedAt(timestamp(index.createdAt()));
+    /** Writes the fields of an {@code Index} one by one. */
+    static void write(TenantIndex index, OutputStream stream) throws IOException {
+        CodedOutputStream out = CodedOutputStream.newInstance(stream);
+        LoadingCache<List<DedicatedColumn>, ByteString> columns =
+                columnCache(list -> ByteString.copyFromUtf8(DedicatedColumns.toJson(list)));
+        out.writeMessage(Index.CREATED_AT_FIELD_NUMBER, timestamp(index.createdAt()));
         for (BlockMeta meta : index.blocks().live()) {
-            message.addLive(message(meta));
+            out.writeMessage(Index.LIVE_FIELD_NUMBER, message(meta, columns));
         }
         for (CompactedBlock block : index.blocks().compacted()) {
-            message.addCompacted(
+            out.writeMessage(
+                    Index.COMPACTED_FIELD_NUMBER,
                     CompactedMeta.newBuilder()
-                            .setMeta(message(block.meta()))
-                            .setCompactedTime(timestamp(block.compactedTime())));
+                            .setMeta(message(block.meta(), columns))
+                            .setCompactedTime(timestamp(block.compactedTime()))
+                            .build());
         }
-        return message.addAllDamaged(index.damaged()).build().toByteArray();
+        for (String damage : index.damaged()) {
+            out.writeString(Index.DAMAGED_FIELD_NUMBER, damage);
+        }
+        out.flush();
     }
 
-    private static Meta message(BlockMeta meta) {
+    /** Most blocks have one of a few lists of dedicated columns, whose JSON is slow to convert. */
+    private static <K, V> LoadingCache<K, V> columnCache(CacheLoader<K, V> convert) {
+        return Caffeine.newBuilder().maximumSize(1000).executor(Runnable::run).build(convert);
+    }
+
+    private static Meta message(BlockMeta meta, LoadingCache<List<DedicatedColumn>, ByteString> columns) {
         Meta.Builder message =
                 Meta.newBuilder()
                         .setFormat(meta.format())
@@ -59,8 +82,7 @@ final class TenantIndexProtobuf {
                         .setFooterSize(meta.footerSize())
                         .setReplicationFactor(meta.replicationFactor());
         if (!meta.dedicatedColumns().isEmpty()) {
-            message.setDedicatedColumns(
-                    ByteString.copyFromUtf8(DedicatedColumns.toJson(meta.dedicatedColumns())));
+            message.setDedicatedColumns(columns.get(meta.dedicatedColumns()));
         }
         if (meta.latestStartNanos() != 0) {
             message.setLatestStartNanos(meta.latestStartNanos());
@@ -101,9 +123,11 @@ final class TenantIndexProtobuf {
      *
      * @param key of the object, for messages
      */
-    static TenantIndex read(byte[] bytes, String key) throws DamagedBlockException {
+    static TenantIndex read(InputStream stream, String key) throws IOException {
+        CodedInputStream in = CodedInputStream.newInstance(stream);
+        in.setSizeLimit(TenantIndexCodec.MAX_BYTES);
         try {
-            return index(Index.parseFrom(bytes));
+            return index(in);
         } catch (DamagedBlockException e) {
             throw new DamagedBlockException(key + ": " + e.getMessage(), e);
         } catch (InvalidProtocolBufferException e) {
@@ -111,29 +135,48 @@ final class TenantIndexProtobuf {
         }
     }
 
-    private static TenantIndex index(Index message) throws DamagedBlockException {
+    private static TenantIndex index(CodedInputStream in) throws IOException {
+        LoadingCache<ByteString, List<DedicatedColumn>> columns =
+                columnCache(json -> json.isEmpty() ? List.of() : DedicatedColumns.fromJson(json.toStringUtf8()));
+        Timestamp createdAt = Timestamp.getDefaultInstance();
         List<BlockMeta> live = new ArrayList<>();
-        for (Meta meta : message.getLiveList()) {
-            live.add(meta(meta));
-        }
         List<CompactedBlock> compacted = new ArrayList<>();
-        for (CompactedMeta block : message.getCompactedList()) {
-            if (!block.hasMeta()) {
-                throw new DamagedBlockException("a compacted block without a meta");
+        List<String> damaged = new ArrayList<>();
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            boolean isDelimited = WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED;
+            switch (isDelimited ? WireFormat.getTagFieldNumber(tag) : 0) {
+                case Index.CREATED_AT_FIELD_NUMBER -> createdAt = Timestamp.parseFrom(in.readBytes());
+                case Index.LIVE_FIELD_NUMBER -> live.add(meta(Meta.parseFrom(in.readBytes()), columns));
+                case Index.COMPACTED_FIELD_NUMBER ->
+                        compacted.add(compacted(CompactedMeta.parseFrom(in.readBytes()), columns));
+                case Index.DAMAGED_FIELD_NUMBER -> damaged.add(in.readString());
+                default -> {
+                    if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_END_GROUP) {
+                        throw new InvalidProtocolBufferException("a group ends that has not begun");
+                    }
+                    in.skipField(tag);
+                }
             }
-            Instant time =
-                    block.hasCompactedTime()
-                            ? instant(block.getCompactedTime())
-                            : BlockMeta.ZERO_TIME;
-            compacted.add(new CompactedBlock(meta(block.getMeta()), time));
         }
-        return new TenantIndex(
-                instant(message.getCreatedAt()),
-                new TenantBlocks(live, compacted),
-                message.getDamagedList());
+        // At its limit, the stream reports an end.
+        if (in.getTotalBytesRead() >= TenantIndexCodec.MAX_BYTES) {
+            throw new DamagedBlockException("it has more than " + TenantIndexCodec.MAX_BYTES + " bytes");
+        }
+        return new TenantIndex(instant(createdAt), new TenantBlocks(live, compacted), damaged);
     }
 
-    private static BlockMeta meta(Meta meta) throws DamagedBlockException {
+    private static CompactedBlock compacted(
+            CompactedMeta block, LoadingCache<ByteString, List<DedicatedColumn>> columns)
+            throws DamagedBlockException {
+        if (!block.hasMeta()) {
+            throw new DamagedBlockException("a compacted block without a meta");
+        }
+        Instant time =
+                block.hasCompactedTime() ? instant(block.getCompactedTime()) : BlockMeta.ZERO_TIME;
+        return new CompactedBlock(meta(block.getMeta(), columns), time);
+    }
+
+    private static BlockMeta meta(Meta meta, LoadingCache<ByteString, List<DedicatedColumn>> columns) throws DamagedBlockException {
         if (meta.getBlockId().size() != ID_BYTES) {
             throw new DamagedBlockException(
                     "block_id has " + meta.getBlockId().size() + " bytes, expected 16");
@@ -166,7 +209,7 @@ final class TenantIndexProtobuf {
                 meta.getTotalRecords(),
                 meta.getBloomShards(),
                 meta.getFooterSize(),
-                dedicatedColumns(meta.getDedicatedColumns().toStringUtf8(), blockId),
+                dedicatedColumns(meta.getDedicatedColumns(), blockId, columns),
                 meta.getReplicationFactor(),
                 ids(meta.getReplaces()),
                 meta.getBloomChecksumsList(),
@@ -187,13 +230,10 @@ final class TenantIndexProtobuf {
         }
     }
 
-    private static List<DedicatedColumn> dedicatedColumns(String json, UUID id)
+    private static List<DedicatedColumn> dedicatedColumns(ByteString json, UUID id, LoadingCache<ByteString, List<DedicatedColumn>> columns)
             throws DamagedBlockException {
-        if (json.isEmpty()) {
-            return List.of();
-        }
         try {
-            return DedicatedColumns.fromJson(json);
+            return columns.get(json);
         } catch (IllegalArgumentException e) {
             throw new DamagedBlockException(
                     "block " + id + ": dedicated columns: " + e.getMessage(), e);

@@ -22,13 +22,16 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Finds out what blocks one tenant has. */
 final class TenantPoll {
@@ -41,6 +44,9 @@ final class TenantPoll {
     /** No live-store holds the spans of a block for longer. */
     static final Duration REMEMBERED = Duration.ofDays(1);
 
+    /** From this many blocks on, a first poll saves enough to use the tenant's index. */
+    static final int MANY_BLOCKS = 1000;
+
     private final BlockStore store;
     private final BlockList list;
     private final PollSettings settings;
@@ -49,6 +55,8 @@ final class TenantPoll {
 
     /** When the index of each tenant was made that this process has read or written last. */
     private final Map<TenantId, Instant> indexes = new ConcurrentHashMap<>();
+
+    private volatile boolean startsFromFreshIndexes;
 
     /**
      * What was found.
@@ -87,13 +95,18 @@ final class TenantPoll {
      */
     Result poll(TenantId tenant, boolean builds) throws IOException {
         metrics.builder(tenant, builds);
+        TenantIndex stored = null;
         if (!builds) {
             try {
                 Instant before = indexes.get(tenant);
-                Result read = readIndex(tenant);
-                boolean renewed = before != null && !before.equals(indexes.get(tenant));
-                if (renewed || !settings.fallback()) {
-                    return read;
+                stored = readIndex(tenant);
+                boolean isCurrent =
+                        before == null ? replacesFirstListing(stored) : !before.equals(stored.createdAt());
+                if (isCurrent || !settings.fallback()) {
+                    // Its writer stamped it after listing the blocks; a listing takes at most about
+                    // an interval.
+                    Instant asOf = stored.createdAt().minus(settings.interval());
+                    return new Result(stored.blocks(), stored.damaged(), asOf);
                 }
                 metrics.builder(tenant, true);
             } catch (IOException e) {
@@ -109,12 +122,25 @@ final class TenantPoll {
                                 e.getMessage());
             }
         }
-        Result found = list(tenant);
+        Result found = list(tenant, stored);
         tidyUp(tenant, new TenantIndex(found.asOf, found.blocks, found.damaged));
         return found;
     }
 
-    private Result readIndex(TenantId tenant) throws IOException {
+    /** Lets first polls use a fresh index; see {@link BlockListPoller#startFromFreshIndexes}. */
+    void startFromFreshIndexes() {
+        startsFromFreshIndexes = true;
+    }
+
+    /** An index of the last interval is as new as those that later polls accept. */
+    private boolean replacesFirstListing(TenantIndex index) {
+        Duration age = Duration.between(index.createdAt(), clock.instant());
+        return startsFromFreshIndexes
+                && index.blocks().live().size() >= MANY_BLOCKS
+                && age.abs().compareTo(settings.interval()) < 0;
+    }
+
+    private TenantIndex readIndex(TenantId tenant) throws IOException {
         TenantIndex index = store.readIndex(tenant);
         Instant oldest = clock.instant().minus(settings.staleTenantIndex());
         if (!settings.staleTenantIndex().isZero() && index.createdAt().isBefore(oldest)) {
@@ -123,10 +149,7 @@ final class TenantPoll {
         }
         indexes.put(tenant, index.createdAt());
         metrics.index(tenant, index.createdAt());
-        // Its writer stamped it after listing the blocks; a listing takes at most about an
-        // interval.
-        return new Result(
-                index.blocks(), index.damaged(), index.createdAt().minus(settings.interval()));
+        return index;
     }
 
     /**
@@ -135,11 +158,16 @@ final class TenantPoll {
      * merged shows in a second one.
      */
     Result list(TenantId tenant) throws IOException {
+        return list(tenant, null);
+    }
+
+    /** As {@link #list(TenantId)}; {@code stored} is the tenant's index if it was just read. */
+    private Result list(TenantId tenant, TenantIndex stored) throws IOException {
         TenantBlocks known = list.blocks(tenant);
         for (int listing = 1; ; listing++) {
             Instant before = clock.instant();
-            List<ObjectInfo> objects = store.objects().list(tenant.value() + '/');
-            BlockStore.BlockIds ids = BlockStore.blockIds(tenant, objects);
+            TenantListing objects = TenantListing.of(store.objects(), tenant);
+            BlockStore.BlockIds ids = objects.ids();
             StrandedBlocks stranded = new StrandedBlocks(objects);
             stranded.withoutMeta().forEach(id -> ids.compacted().put(id, before));
             for (UUID id : stranded.emptied(store, tenant)) {
@@ -148,7 +176,11 @@ final class TenantPoll {
                     LOG.warn("block {}/{} counts as deleted: its data is gone", tenant, id);
                 }
             }
-            Found found = metas(tenant, ids, known);
+            Map<UUID, BlockMeta> indexed =
+                    known.isEmpty() && ids.live().size() >= MANY_BLOCKS
+                            ? indexedMetas(tenant, stored, objects)
+                            : Map.of();
+            Found found = metas(tenant, ids, known, indexed);
             forgetDeleted(found.live, objects, ids, before.minus(REMEMBERED));
             TenantBlocks blocks = new TenantBlocks(found.live, found.compacted);
             if (listing == MOST_LISTINGS || !mayLackSuccessors(known, blocks)) {
@@ -164,28 +196,51 @@ final class TenantPoll {
     }
 
     /**
+     * The metas that a first listing can take from the tenant's index instead of reading them. The
+     * listing still decides which blocks there are, so the index may be of any age. Left out are
+     * metas that were written after it, those of level 0, which can be written a second time, and
+     * those without bloom checksums: Tempo's indexes lack these, and {@link BlockMeta#replaces}.
+     */
+    private Map<UUID, BlockMeta> indexedMetas(
+            TenantId tenant, TenantIndex stored, TenantListing objects) {
+        TenantIndex index;
+        try {
+            index = stored != null ? stored : store.readIndex(tenant);
+        } catch (IOException e) {
+            LOG.debug("reading all metas of tenant {}: {}", tenant, e.getMessage());
+            return Map.of();
+        }
+        Map<UUID, BlockMeta> metas = new HashMap<>();
+        for (BlockMeta meta : index.blocks().live()) {
+            if (meta.compactionLevel() > 0
+                    && !meta.bloomChecksums().isEmpty()
+                    && meta.tenantId().equals(tenant.value())
+                    && objects.wasPublishedBefore(meta.blockId(), index.createdAt())) {
+                metas.put(meta.blockId(), meta);
+            }
+        }
+        return metas;
+    }
+
+    /**
      * Takes deleted blocks out of {@link BlockMeta#replaces} of those that ended, and were written,
      * before a time. The list would otherwise hold the id of every block of the retention period.
      */
     private static void forgetDeleted(
-            List<BlockMeta> live, List<ObjectInfo> objects, BlockStore.BlockIds ids, Instant time) {
-        Set<UUID> old = new HashSet<>();
-        for (ObjectInfo object : objects) {
-            if (object.key().endsWith('/' + BlockStore.META) && object.modified().isBefore(time)) {
-                BlockStore.blockOf(object.key()).ifPresent(old::add);
-            }
-        }
+            List<BlockMeta> live, TenantListing objects, BlockStore.BlockIds ids, Instant time) {
         // Their overlap shows only in these ids.
+        Set<UUID> overlapping = new HashSet<>();
         for (TenantBlocks.Overlap both : new TenantBlocks(live, List.of()).overlaps()) {
-            old.remove(both.first().blockId());
-            old.remove(both.second().blockId());
+            overlapping.add(both.first().blockId());
+            overlapping.add(both.second().blockId());
         }
         Predicate<UUID> exists = id -> ids.live().contains(id) || ids.compacted().containsKey(id);
         live.replaceAll(
                 meta ->
                         !meta.replaces().isEmpty()
                                         && meta.endTime().isBefore(time)
-                                        && old.contains(meta.blockId())
+                                        && objects.wasPublishedBefore(meta.blockId(), time)
+                                        && !overlapping.contains(meta.blockId())
                                 ? meta.withReplaces(
                                         meta.replaces().stream().filter(exists).toList())
                                 : meta);
@@ -222,9 +277,9 @@ final class TenantPoll {
         }
     }
 
-    private Found metas(TenantId tenant, BlockStore.BlockIds ids, TenantBlocks known)
+    private Found metas(TenantId tenant, BlockStore.BlockIds ids, TenantBlocks known, Map<UUID, BlockMeta> indexed)
             throws IOException {
-        Map<UUID, BlockMeta> knownLive = new HashMap<>();
+        Map<UUID, BlockMeta> knownLive = new HashMap<>(indexed);
         known.live().forEach(meta -> knownLive.put(meta.blockId(), meta));
         known.unmarked().forEach(meta -> knownLive.put(meta.blockId(), meta));
         Map<UUID, CompactedBlock> knownCompacted = new HashMap<>();
@@ -253,10 +308,58 @@ final class TenantPoll {
             }
         }
         Concurrently.forEach(unknown, settings.concurrency(), id -> read(tenant, id, ids, found));
+        rereadSuccessors(tenant, unknown, found);
         if (!found.forbidden.isEmpty() && found.live.isEmpty() && found.compacted.isEmpty()) {
             throw found.forbidden.peek(); // it is not a few blocks that may not be read
         }
         return found;
+    }
+
+    /**
+     * An old block that turns up may be a deleted input that was put back from a backup. The known
+     * meta of its successor has {@linkplain #forgetDeleted forgotten} it, so the metas of all blocks
+     * that could be that successor are read again.
+     */
+    private void rereadSuccessors(TenantId tenant, Set<UUID> justRead, Found found)
+            throws IOException {
+        Instant recent = clock.instant().minus(REMEMBERED);
+        List<BlockMeta> old =
+                found.live.stream()
+                        .filter(meta -> justRead.contains(meta.blockId()))
+                        .filter(meta -> meta.endTime().isBefore(recent))
+                        .toList();
+        if (old.isEmpty()) {
+            return;
+        }
+        NavigableMap<Instant, List<BlockMeta>> byStart =
+                old.stream()
+                        .collect(Collectors.groupingBy(BlockMeta::startTime, TreeMap::new, Collectors.toList()));
+        List<Integer> positions = new ArrayList<>();
+        for (int i = 0; i < found.live.size(); i++) {
+            BlockMeta meta = found.live.get(i);
+            if (!justRead.contains(meta.blockId())
+                    && !meta.startTime().isAfter(meta.endTime())
+                    && byStart.subMap(meta.startTime(), true, meta.endTime(), true).values().stream()
+                            .flatMap(List::stream)
+                            .anyMatch(input -> mayReplace(meta, input))) {
+                positions.add(i);
+            }
+        }
+        Concurrently.forEach(
+                positions,
+                settings.concurrency(),
+                i -> {
+                    try {
+                        found.live.set(i, store.meta(tenant, found.live.get(i).blockId()));
+                    } catch (NoSuchObjectException | DamagedBlockException e) {
+                        LOG.debug("keeping a known meta of tenant {}: {}", tenant, e.getMessage());
+                    }
+                });
+    }
+
+    private static boolean mayReplace(BlockMeta merged, BlockMeta input) {
+        return merged.compactionLevel() > input.compactionLevel()
+                && !merged.endTime().isBefore(input.endTime());
     }
 
     private void read(TenantId tenant, UUID id, BlockStore.BlockIds ids, Found found)

@@ -273,7 +273,7 @@ class BlockListPollerTest {
         BlockMeta a = put(A);
         objects.failWhen(
                 (operation, key) -> {
-                    if (operation.equals("put")) {
+                    if (operation.equals("create")) {
                         throw new IOException("access denied");
                     }
                 });

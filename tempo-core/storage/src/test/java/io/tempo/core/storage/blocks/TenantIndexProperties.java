@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdInputStream;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
+import io.tempo.core.storage.blocks.proto.TenantIndexProto.Index;
 
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -32,29 +34,29 @@ class TenantIndexProperties {
     void bothFormsReadBackWhatWasWritten(@ForAll long seed, @ForAll @IntRange(max = 30) int blocks)
             throws IOException {
         TenantIndex index = index(new Random(seed), blocks);
-        assertThat(TenantIndexCodec.readProtobuf(TenantIndexCodec.writeProtobuf(index), "t/i"))
+        assertThat(TenantIndexCodec.readProtobuf(bytes(TenantIndexCodec::writeProtobuf, index), "t/i"))
                 .isEqualTo(index);
-        assertThat(TenantIndexCodec.readJson(TenantIndexCodec.writeJson(index), "t/i"))
+        assertThat(TenantIndexCodec.readJson(bytes(TenantIndexCodec::writeJson, index), "t/i"))
                 .isEqualTo(index);
     }
 
     @Property(tries = 300)
     void damageIsReportedOrHarmless(
-            @ForAll long seed, @ForAll @IntRange(max = 1_000_000) int where, @ForAll boolean cut) {
+            @ForAll long seed, @ForAll @IntRange(max = 1_000_000) int where, @ForAll boolean cut) throws IOException {
         Random random = new Random(seed);
         TenantIndex index = index(random, 5);
-        byte[] protobuf = TenantIndexProtobuf.write(index);
-        readDamaged(() -> TenantIndexProtobuf.read(damage(protobuf, where, cut), "t/index.pb.zst"));
-        byte[] zstd = TenantIndexCodec.writeProtobuf(index);
+        byte[] protobuf = bytes(TenantIndexProtobuf::write, index);
+        readDamaged(() -> TenantIndexCodec.readProtobuf(Zstd.compress(damage(protobuf, where, cut)), "t/index.pb.zst"));
+        byte[] zstd = bytes(TenantIndexCodec::writeProtobuf, index);
         readDamaged(
                 () -> TenantIndexCodec.readProtobuf(damage(zstd, where, cut), "t/index.pb.zst"));
-        byte[] gzip = TenantIndexCodec.writeJson(index);
+        byte[] gzip = bytes(TenantIndexCodec::writeJson, index);
         readDamaged(() -> TenantIndexCodec.readJson(damage(gzip, where, cut), "t/index.json.gz"));
     }
 
     @Example
     void theGzipHeaderNamesTheFile() throws IOException {
-        byte[] gzip = TenantIndexCodec.writeJson(index(new Random(1), 2));
+        byte[] gzip = bytes(TenantIndexCodec::writeJson, index(new Random(1), 2));
         assertThat(new String(gzip, 10, 11, StandardCharsets.ISO_8859_1)).isEqualTo("index.json\0");
         try (GZIPInputStream in = new GZIPInputStream(new ByteArrayInputStream(gzip))) {
             assertThat(new String(in.readAllBytes(), StandardCharsets.UTF_8))
@@ -75,7 +77,7 @@ class TenantIndexProperties {
     @Example
     void oldAndUnknownFieldsAreSkipped() throws IOException {
         TenantIndex index = index(new Random(2), 3);
-        byte[] known = TenantIndexProtobuf.write(index);
+        byte[] known = bytes(TenantIndexProtobuf::write, index);
         byte[] unknown = {14 << 3, 7, 11 << 3 | 2, 2, 'x', 'y'};
         byte[] both = new byte[known.length + unknown.length];
         System.arraycopy(unknown, 0, both, 0, unknown.length);
@@ -97,6 +99,22 @@ class TenantIndexProperties {
                                         gzip("{\"created_at\":\"yesterday\"}"), "t/json"))
                 .isInstanceOf(DamagedBlockException.class)
                 .hasMessageContaining("created_at");
+    }
+
+    private static byte[] bytes(TenantIndexCodec.Writer form, TenantIndex index) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        form.write(index, out);
+        return out.toByteArray();
+    }
+
+    /** Tempo parses the whole message, which is written field by field. */
+    @Example
+    void theProtobufFormIsOneMessage() throws IOException {
+        byte[] zstd = bytes(TenantIndexCodec::writeProtobuf, index(new Random(3), 500));
+        Index message = Index.parseFrom(new ZstdInputStream(new ByteArrayInputStream(zstd)));
+        assertThat(message.getLiveCount()).isEqualTo(500);
+        assertThat(message.getCompactedCount()).isEqualTo(500);
+        assertThat(message.hasCreatedAt()).isTrue();
     }
 
     private interface Reading {
