@@ -57,11 +57,42 @@ public final class BlockList {
      * @param damaged what is wrong with blocks that the last poll had to leave out
      * @param changes of this process since that poll, and for a while before
      */
-    private record State(TenantBlocks blocks, List<String> damaged, List<Change> changes) {
-        static final State NONE = new State(TenantBlocks.NONE, List.of(), List.of());
+    private record State(Snapshot snapshot, List<String> damaged, List<Change> changes) {
+        static final State NONE =
+                new State(new Snapshot(TenantBlocks.NONE, List.of()), List.of(), List.of());
+
+        TenantBlocks blocks() {
+            return snapshot.get();
+        }
 
         boolean hasBlocks() {
-            return !blocks.isEmpty() || !damaged.isEmpty();
+            return !blocks().isEmpty() || !damaged.isEmpty();
+        }
+    }
+
+    /**
+     * Blocks with changes that are applied when the blocks are next read. Applying visits all blocks,
+     * and retention can expire or restore thousands of them one by one.
+     */
+    private static final class Snapshot {
+        private TenantBlocks blocks;
+        private List<Change> pending;
+
+        Snapshot(TenantBlocks blocks, List<Change> pending) {
+            this.blocks = blocks;
+            this.pending = pending;
+        }
+
+        synchronized TenantBlocks get() {
+            blocks = apply(blocks, pending);
+            pending = List.of();
+            return blocks;
+        }
+
+        synchronized Snapshot with(Change change) {
+            List<Change> all = new ArrayList<>(pending);
+            all.add(change);
+            return new Snapshot(blocks, all);
         }
     }
 
@@ -102,15 +133,15 @@ public final class BlockList {
 
     /** The blocks of a tenant. */
     public TenantBlocks blocks(TenantId tenant) {
-        return tenants.getOrDefault(tenant, State.NONE).blocks;
+        return tenants.getOrDefault(tenant, State.NONE).blocks();
     }
 
     /** Heap bytes of the list, roughly; visits every live block. */
     public long memoryBytes() {
         long bytes = 0;
         for (State state : tenants.values()) {
-            bytes += META_BYTES * state.blocks.compacted().size();
-            for (BlockMeta meta : state.blocks.live()) {
+            bytes += META_BYTES * state.blocks().compacted().size();
+            for (BlockMeta meta : state.blocks().live()) {
                 bytes += META_BYTES + REPLACED_ID_BYTES * meta.replaces().size();
                 bytes += CHECKSUM_BYTES * meta.bloomChecksums().size();
             }
@@ -124,7 +155,7 @@ public final class BlockList {
         PollAges current = ages;
         State state = tenants.getOrDefault(tenant, State.NONE);
         List<String> missing = new ArrayList<>(state.damaged);
-        for (TenantBlocks.Overlap both : state.blocks.overlaps()) {
+        for (TenantBlocks.Overlap both : state.blocks().overlaps()) {
             missing.add(
                     "the spans of block %s count twice until blocks %s and %s are merged"
                             .formatted(both.input(), both.first().blockId(), both.second().blockId()));
@@ -132,7 +163,7 @@ public final class BlockList {
         if (current != null) {
             current.missing(tenant, clock.instant()).ifPresent(missing::add);
         }
-        return new KnownBlocks(state.blocks, missing);
+        return new KnownBlocks(state.blocks(), missing);
     }
 
     /** Says how old the results of polls are from now on. */
@@ -201,7 +232,7 @@ public final class BlockList {
                     before.changes.forEach(earlier -> changes.add(earlier.notAfter(change.time)));
                     changes.add(change);
                     return new State(
-                            apply(before.blocks, List.of(change)),
+                            before.snapshot.with(change),
                             before.damaged,
                             List.copyOf(changes));
                 });
@@ -229,7 +260,7 @@ public final class BlockList {
                         }
                     }
                     State now =
-                            new State(apply(result, since), damaged, List.copyOf(remembered));
+                            new State(new Snapshot(result, since), damaged, List.copyOf(remembered));
                     return now.hasBlocks() || !remembered.isEmpty() ? now : null;
                 });
     }
@@ -254,8 +285,8 @@ public final class BlockList {
         if (before.get() == null || removalListeners.isEmpty()) {
             return;
         }
-        TenantBlocks now = after == null ? TenantBlocks.NONE : after.blocks;
-        if (!before.get().blocks.live().stream().allMatch(meta -> now.isLive(meta.blockId()))) {
+        TenantBlocks now = after == null ? TenantBlocks.NONE : after.blocks();
+        if (!before.get().blocks().live().stream().allMatch(meta -> now.isLive(meta.blockId()))) {
             removalListeners.forEach(listener -> listener.accept(Set.of(tenant)));
         }
     }

@@ -43,6 +43,21 @@ class BlockListTest {
     }
 
     @Test
+    void changesWithoutAReadBetweenThemApplyInOrder() {
+        list.polled(TENANT, live(a, b), List.of(), clock.instant());
+        TenantBlocks before = list.blocks(TENANT);
+        CompactedBlock expired = new CompactedBlock(b, clock.instant());
+        list.update(TENANT, List.of(), Set.of(), List.of(new CompactedBlock(a, clock.instant())), Set.of());
+        list.update(TENANT, List.of(), Set.of(), List.of(expired), Set.of());
+        list.update(TENANT, List.of(), Set.of(), List.of(), Set.of(a.blockId()));
+        list.add(TENANT, a);
+
+        assertThat(list.blocks(TENANT).live()).containsExactly(a);
+        assertThat(list.blocks(TENANT).compacted()).containsExactly(expired);
+        assertThat(before.live()).containsExactly(a, b);
+    }
+
+    @Test
     void aBlockAddedWhileAPollRanIsNotLost() {
         Instant pollBegan = clock.instant();
         clock.advance(Duration.ofSeconds(1));
