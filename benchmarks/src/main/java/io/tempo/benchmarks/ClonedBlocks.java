@@ -7,8 +7,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.TenantBlocks;
+import io.tempo.core.storage.blocks.TenantIndex;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -16,8 +21,12 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -160,6 +169,28 @@ final class ClonedBlocks {
         }
         return Optional.of(
                 new Content(info(folder, clone, name), clone.original.folder.resolve(name), tail));
+    }
+
+    /**
+     * Writes the index of a tenant into a folder, as a running scheduler would have left it.
+     * Without it, each process would begin by reading every meta.
+     */
+    void writeTenantIndex(String tenant, Path folder) throws IOException {
+        Instant now = Instant.now();
+        List<BlockMeta> metas = new ArrayList<>();
+        for (Clone clone : clones.values()) {
+            if (clone.tenant.equals(tenant)) {
+                BlockMeta meta = BlockMetaJson.read(meta(tenant, clone.id, clone.original), tenant);
+                // Polls forget the deleted inputs of blocks that are over a day old.
+                boolean isOld = meta.endTime().isBefore(now.minus(Duration.ofDays(1)));
+                metas.add(isOld ? meta.withReplaces(List.of()) : meta);
+            }
+        }
+        try (BlockStore store =
+                new BlockStore(new LocalObjectStore(folder), 0, 0, new ColumnCache(0))) {
+            store.writeIndex(
+                    new TenantId(tenant), new TenantIndex(now, new TenantBlocks(metas, List.of())));
+        }
     }
 
     /** The first object whose key is greater than a text. */

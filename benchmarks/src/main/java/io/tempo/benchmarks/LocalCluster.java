@@ -37,7 +37,7 @@ final class LocalCluster implements AutoCloseable {
                     "distributor");
 
     private static final String BROKER = "kafka";
-    private static final Duration START = Duration.ofMinutes(5);
+    private static final Duration START = Duration.ofMinutes(30);
 
     // Distances from the first port; a component adds its number to the first two.
     private static final int GRPC = 10;

@@ -174,6 +174,7 @@ final class RetentionBenchmark implements Callable<Integer> {
                 }
             }
             BucketFiles.forgetSchedulers(written);
+            data.clones().writeTenantIndex(RetentionData.HISTORY, written);
             // As in a running system, the oldest blocks are about to expire.
             long hours = 2 + (Instant.now().getEpochSecond() - data.period().startSeconds()) / 3600;
             long began = System.nanoTime();
