@@ -54,6 +54,9 @@ final class ClonedBlocks {
 
     private final Map<Path, Original> originals = new HashMap<>();
 
+    /** By tenant and original; all ids have the same length. */
+    private final Map<Map.Entry<String, Path>, Integer> metaBytes = new HashMap<>();
+
     /** By folder, as {@code tenant/id/}. */
     private final NavigableMap<String, Clone> clones = new TreeMap<>();
 
@@ -96,9 +99,10 @@ final class ClonedBlocks {
         }
         Original original = originals.get(folder);
         UUID id = UUID.nameUUIDFromBytes((tenant + number).getBytes(UTF_8));
-        clones.put(
-                tenant + '/' + id + '/',
-                new Clone(tenant, id, original, meta(tenant, id, original).length));
+        int bytes =
+                metaBytes.computeIfAbsent(
+                        Map.entry(tenant, folder), _ -> meta(tenant, id, original).length);
+        clones.put(tenant + '/' + id + '/', new Clone(tenant, id, original, bytes));
     }
 
     private static Original read(Path folder) throws IOException {

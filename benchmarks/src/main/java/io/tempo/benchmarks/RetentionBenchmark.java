@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,9 @@ final class RetentionBenchmark implements Callable<Integer> {
 
     /** Longer than a backend-worker pauses between two jobs. */
     private static final Duration BACKEND_IDLE = Duration.ofSeconds(20);
+
+    /** An idle process uses less than this share of a processor. */
+    private static final double IDLE_SHARE = 0.03;
 
     private static final Duration STARTED = Duration.ofSeconds(2);
     private static final Duration ANSWERED = Duration.ofMillis(500);
@@ -185,7 +189,7 @@ final class RetentionBenchmark implements Callable<Integer> {
                                             program, state, bucket, cluster, hours)
                                     : Deployment.monolithic(
                                             program, state, bucket, cluster, hours)) {
-                bucket.awaitQuiet(BACKEND_IDLE);
+                awaitIdle(deployment, bucket, BACKEND_IDLE);
                 System.out.printf("%-40s %s%n", "", DeploymentCost.COLUMNS);
                 DeploymentCost setUp =
                         DeploymentCost.of(deployment, bucket).withSeconds(secondsSince(began));
@@ -208,6 +212,18 @@ final class RetentionBenchmark implements Callable<Integer> {
                     }
                 }
             }
+        }
+
+        /** A process can also compute for a long time between two requests. */
+        private static void awaitIdle(Deployment deployment, SlowBucket bucket, Duration time)
+                throws InterruptedException {
+            Collection<Process> processes = deployment.processes().values();
+            double used;
+            do {
+                double before = processes.stream().mapToDouble(ProcessCost::cpuSeconds).sum();
+                bucket.awaitQuiet(time);
+                used = processes.stream().mapToDouble(ProcessCost::cpuSeconds).sum() - before;
+            } while (used > IDLE_SHARE * processes.size() * (double) time.toSeconds());
         }
 
         private void prepare(

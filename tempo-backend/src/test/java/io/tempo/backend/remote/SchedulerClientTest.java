@@ -121,6 +121,7 @@ class SchedulerClientTest {
                                 List.of(meta(1), meta(3))),
                         new BlockJob.Drop(new FoundTraces(List.of(new UUID(3, 4)))),
                         new BlockJob.Drop(new FoundTraces(List.of())),
+                        new BlockJob.DropDuplicates(List.of(meta(3))),
                         new BlockJob.Merge())) {
             jobs.next = Optional.of(job(operation));
             assertThat(client.next("worker-1")).isEqualTo(jobs.next);
