@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
@@ -22,6 +23,7 @@ final class BlockBuilderMetrics {
     private final MeterRegistry registry;
     final Timer cycleDuration;
     final Counter dedupedSpans;
+    final Counter repeatedRecords;
     final Counter damagedRecords;
     final Counter recordsWithoutTenant;
     final Counter unreadableRecords;
@@ -68,6 +70,7 @@ final class BlockBuilderMetrics {
     BlockBuilderMetrics(MeterRegistry registry) {
         this.registry = registry;
         cycleDuration = timer("consume_cycle_duration_seconds").register(registry);
+        repeatedRecords = RepeatedRecords.counter(registry);
         dedupedSpans = registry.counter(PREFIX + "spans_deduped_total");
         damagedRecords = dropped("decoding_failed");
         recordsWithoutTenant = dropped("invalid_tenant");

@@ -105,13 +105,15 @@ record BlockBuilderSettings(
     }
 
     private static List<Integer> range(String instance, int perInstance) {
-        int digits = instance.length();
-        while (digits > 0 && Character.isDigit(instance.charAt(digits - 1))) {
+        // The number of a host name comes before its domain.
+        String name = instance.matches(".*[0-9]") ? instance : instance.replaceFirst("\\..*", "");
+        int digits = name.length();
+        while (digits > 0 && Character.isDigit(name.charAt(digits - 1))) {
             digits--;
         }
         long ordinal;
         try {
-            ordinal = Integer.parseInt(instance.substring(digits));
+            ordinal = Integer.parseInt(name.substring(digits));
             Math.toIntExact((ordinal + 1) * perInstance);
         } catch (NumberFormatException | ArithmeticException e) {
             throw new IllegalArgumentException(

@@ -275,9 +275,11 @@ final class BuilderSession implements AutoCloseable {
             }
             if (cutter == null) {
                 cutter = begin(p, record);
-                if (isLeftForLater(p, cutter)) {
+                if (isLeftForLater(p, cutter) || !lookBack(p, record)) {
                     return false;
                 }
+                // A copy, since the section is read again if it fails or has not ended.
+                spans.follow(p.repeats().orElseThrow().copy());
             } else {
                 Section section = cutter.section();
                 long bytes = cutter.bytes();
@@ -296,6 +298,19 @@ final class BuilderSession implements AutoCloseable {
             lastEpoch = record.leaderEpoch();
             spans.add(record);
         }
+    }
+
+    /** Reads the records before a section, unless they are known; false if the work must stop. */
+    private boolean lookBack(OwnedPartition p, ConsumerRecord<byte[], byte[]> first) {
+        while (p.repeats().isEmpty()) {
+            reader.lookBack(p.log(), first, 0).ifPresentOrElse(p::repeats, () -> reader.poll(Duration.ZERO));
+            // A poll can revoke the partition or discard its records.
+            if (p.log().peek() != first || (p.repeats().isEmpty() && stopping.getAsBoolean())) {
+                reader.release(p.log());
+                return false;
+            }
+        }
+        return true;
     }
 
     /** The next record, which stays the next; null if none came in time. */
@@ -397,8 +412,9 @@ final class BuilderSession implements AutoCloseable {
         List<TenantSpans> tenants = spans.take();
         metrics.sectionBytes.record(bytes);
         List<TenantId> ids = new ArrayList<>(tenants.size());
+        // Another builder may have kept the repeats, and left a flag on their block.
+        tenants.stream().filter(t -> t.spanCount() > 0 || t.hasRepeats()).forEach(t -> ids.add(t.tenant()));
         tenants.removeIf(t -> t.spanCount() == 0);
-        tenants.forEach(t -> ids.add(t.tenant()));
         Set<TenantId> written = writer.write(section, end.offset(), tenants, overtaken);
         if (overtaken.hasFired()) {
             writer.takeBackCompacted(section, written);
@@ -411,6 +427,7 @@ final class BuilderSession implements AutoCloseable {
         // The next section begins with the record that ended this one.
         long cycle = size.cycleOf(next.endMillis()) - 1;
         p.committed(end, cycle, note, clock.instant());
+        p.repeats(spans.repeats());
         LOG.debug("{} up to {}: {} bytes, {} blocks", section, end.offset(), bytes, written.size());
         completeCommit(p);
         return true;

@@ -2,6 +2,7 @@ package io.tempo.blockbuilder;
 
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
+import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.retry.Backoff;
 
@@ -27,6 +28,9 @@ final class OwnedPartition {
 
     private long cycle = UNKNOWN_CYCLE;
     private long endOffset;
+
+    /** The records before the next section; empty until they have been read. */
+    private Optional<RepeatedRecords> repeats = Optional.empty();
 
     /** Up to there the next section has no spans; it is as it was if the log still ends there. */
     private long idleEnd = -1;
@@ -116,6 +120,14 @@ final class OwnedPartition {
 
     void cycle(long latest) {
         cycle = latest;
+    }
+
+    Optional<RepeatedRecords> repeats() {
+        return repeats;
+    }
+
+    void repeats(RepeatedRecords beforeNextSection) {
+        repeats = Optional.of(beforeNextSection);
     }
 
     void endOffset(long offset) {
@@ -236,6 +248,7 @@ final class OwnedPartition {
         nextOffset = position.offset();
         leaderEpoch = position.leaderEpoch();
         cycle = UNKNOWN_CYCLE;
+        repeats = Optional.empty();
         dueMillis = Long.MIN_VALUE;
         idleEnd = -1;
         times = since;

@@ -1,5 +1,6 @@
 package io.tempo.blockbuilder;
 
+import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SpanLogDecoder;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -23,6 +24,8 @@ final class SectionSpans {
     private final Map<TenantId, TenantSpans> byTenant = new HashMap<>();
     private TenantSpans last;
     private int spans;
+    private RepeatedRecords repeats = new RepeatedRecords();
+    private boolean anyRepeat;
 
     SectionSpans(
             Function<TenantId, BlockPolicy> policies,
@@ -33,12 +36,29 @@ final class SectionSpans {
         this.decoder = decoder;
     }
 
+    /** Sets the records before the section; {@link #add} extends them. */
+    void follow(RepeatedRecords earlier) {
+        repeats = earlier;
+    }
+
+    /** The records up to the last one that was added. */
+    RepeatedRecords repeats() {
+        return repeats;
+    }
+
     void add(ConsumerRecord<byte[], byte[]> record) {
+        boolean isRepeat = !repeats.add(record);
         Optional<SpanLogDecoder.Decoded> decoded = decoder.decode(record);
         if (decoded.isEmpty()) {
             return;
         }
         TenantSpans tenant = tenant(decoded.get().tenant());
+        if (isRepeat) {
+            anyRepeat = true;
+            tenant.repeated();
+            metrics.repeatedRecords.increment();
+            return;
+        }
         SpanBatch batch = decoded.get().content().spans();
         for (SpanRejection rejection : batch.rejections()) {
             metrics.discarded(tenant.tenant(), rejection.reason().label(), rejection.spans());
@@ -55,14 +75,15 @@ final class SectionSpans {
         return last;
     }
 
+    /** Repeats count, so that a section ends when it would for a reader that keeps them. */
     boolean isEmpty() {
-        return spans == 0;
+        return spans == 0 && !anyRepeat;
     }
 
     /** Gives all tenants that have spans, by id; nothing is held here any more then. */
     List<TenantSpans> take() {
         List<TenantSpans> taken = new ArrayList<>(byTenant.values());
-        taken.removeIf(tenant -> tenant.spanCount() == 0 && tenant.tooLarge() == 0);
+        taken.removeIf(tenant -> tenant.spanCount() == 0 && tenant.tooLarge() == 0 && !tenant.hasRepeats());
         taken.sort((a, b) -> a.tenant().compareTo(b.tenant()));
         byTenant.clear();
         last = null;

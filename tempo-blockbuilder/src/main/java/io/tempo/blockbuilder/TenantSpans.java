@@ -22,6 +22,7 @@ final class TenantSpans {
     private final OtlpColumnAppender appender;
 
     private final LiveTraces traces = new LiveTraces();
+    private boolean hasRepeats;
     private long tooLarge;
     private String tooLargeExample;
     private long firstMillis = Long.MAX_VALUE;
@@ -53,12 +54,21 @@ final class TenantSpans {
             return;
         }
         LiveTraces.Admission admission =
-                traces.admit(batch, timestampMillis, policy.maxBytesPerTrace(), 0);
+                traces.admit(batch, timestampMillis, policy.maxBytesPerTrace());
         if (tooLarge == 0 && admission.refused > 0) {
             tooLargeExample = batch.traceId(admission.tooLargeExample).toString();
         }
         tooLarge += admission.refused;
         appender.appendAllBut(admission.marked(batch), admission.refusedSpans, admission.refused);
+    }
+
+    /** Notes a record that was skipped as a repeat. */
+    void repeated() {
+        hasRepeats = true;
+    }
+
+    boolean hasRepeats() {
+        return hasRepeats;
     }
 
     /** All that was added. */

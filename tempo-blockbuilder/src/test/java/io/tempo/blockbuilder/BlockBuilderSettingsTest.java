@@ -35,6 +35,8 @@ class BlockBuilderSettingsTest {
                 .contains(List.of(0, 1));
         assertThat(settings("instance_id: zone-2-b-12, partitions_per_instance: 3").partitions())
                 .contains(List.of(36, 37, 38));
+        assertThat(settings("instance_id: b-1.example.com, partitions_per_instance: 2").partitions())
+                .contains(List.of(2, 3));
     }
 
     @Test

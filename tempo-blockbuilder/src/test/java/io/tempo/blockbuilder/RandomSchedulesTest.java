@@ -5,6 +5,8 @@ import static io.tempo.blockbuilder.SpanLogKit.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FaultyObjectStore;
@@ -24,15 +26,18 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
  * Block-builders of one group in random schedules: between any two calls of one to Kafka the others
  * may work, crash and come back, the store may fail, partitions lose their leaders. In the end
- * every span is in the blocks exactly once.
+ * every span is in the blocks exactly once, although clients retry requests.
  *
  * <p>A schedule follows from its seed. One that failed runs again with {@code -Dschedule.seed=N};
  * {@code -Dschedules=N} runs more of them.
@@ -41,6 +46,7 @@ class RandomSchedulesTest {
 
     private static final int SCHEDULES = Integer.getInteger("schedules", 60);
     private static final int PARTITIONS = 3;
+    private static final Duration RETRIED_WITHIN = Duration.ofSeconds(290);
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     private static final Logger LOGGER = Logger.getLogger("io.tempo");
@@ -103,11 +109,15 @@ class RandomSchedulesTest {
         }
     }
 
+    /** A request that may be retried. */
+    private record Sent(int partition, String tenant, long time, byte[] value) {}
+
     private static final class Schedule {
         private final Random random;
         private final SimulatedKafka kafka = SimulatedKafka.stepped(START);
         private final FaultyObjectStore objects = new FaultyObjectStore(new MemoryObjectStore());
         private final List<Member> members = new ArrayList<>();
+        private final List<Sent> sent = new ArrayList<>();
         private SpanLogKit log;
         private BlockStore store;
         private int spans = 1;
@@ -141,12 +151,20 @@ class RandomSchedulesTest {
         private void write() throws Exception {
             for (int i = random.nextInt(6); i > 0; i--) {
                 long time = kafka.clock().millis() - random.nextInt(3_000);
-                String tenant = random.nextInt(4) == 0 ? "other" : "acme";
-                log.write(
-                        random.nextInt(PARTITIONS),
-                        tenant,
-                        time,
-                        value(span(random.nextInt(5), spans++, time)));
+                sent.removeIf(old -> old.time < time - RETRIED_WITHIN.toMillis());
+                if (sent.isEmpty() || random.nextInt(3) > 0) {
+                    String tenant = random.nextInt(4) == 0 ? "other" : "acme";
+                    sent.add(
+                            new Sent(
+                                    random.nextInt(PARTITIONS),
+                                    tenant,
+                                    time,
+                                    value(span(random.nextInt(5), spans++, time))));
+                } else {
+                    Collections.swap(sent, random.nextInt(sent.size()), sent.size() - 1);
+                }
+                Sent next = sent.getLast();
+                log.writeWithFingerprint(next.partition, next.tenant, time, next.value);
             }
         }
 
@@ -233,8 +251,13 @@ class RandomSchedulesTest {
             assertThat(isDone())
                     .as("all is committed: %s", members.stream().map(m -> m.builder.status()))
                     .isTrue();
+            Set<ByteString> seen = new HashSet<>();
             assertThat(StoredSpans.of(store))
-                    .isEqualTo(StoredSpans.expected(log, TestBuilder.size()));
+                    .isEqualTo(
+                            StoredSpans.expected(
+                                    log,
+                                    TestBuilder.size(),
+                                    record -> seen.add(ByteString.copyFrom(record.value()))));
             assertThat(StoredSpans.flags(store)).isEmpty();
         }
     }

@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /** The spans of blocks, and those that should be in them, in a form that can be compared. */
 final class StoredSpans {
@@ -63,12 +64,19 @@ final class StoredSpans {
     /** What the blocks of all sections should have that are known to have ended. */
     static Map<BlockKey, Map<ResourceSpans, Integer>> expected(SpanLogKit log, SectionSize size)
             throws IOException, DamagedRecordException {
+        return expected(log, size, _ -> true);
+    }
+
+    /** The same of some records only, which are tested in their order. */
+    static Map<BlockKey, Map<ResourceSpans, Integer>> expected(
+            SpanLogKit log, SectionSize size, Predicate<SpanLogKit.Written> isKept)
+            throws IOException, DamagedRecordException {
         Map<BlockKey, List<ResourceSpans>> blocks = new HashMap<>();
         for (int p = 0; p < log.written.size(); p++) {
             SectionCutter cutter = new SectionCutter(size, p, Long.MIN_VALUE);
             for (SpanLogKit.Written record : log.written.get(p)) {
                 cutter.next(record.offset(), record.timestamp(), record.value().length);
-                if (!SpanLogTick.isTick(record.value())) {
+                if (!SpanLogTick.isTick(record.value()) && isKept.test(record)) {
                     Section section = cutter.section();
                     TenantId tenant = new TenantId(record.tenant());
                     blocks.computeIfAbsent(

@@ -21,6 +21,7 @@ import io.tempo.core.tasks.Warnings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -94,16 +95,16 @@ public final class Distributor {
      *
      * @throws RequestException INVALID_ARGUMENT if the request is malformed or none of its spans is
      *     valid; RESOURCE_EXHAUSTED if the tenant is over its rate; {@link
-     *     RequestException#neverFits} if the request is larger than the tenant's burst; UNAVAILABLE
+     *     RequestException#neverFits} if the tenant's rate limit can never let it pass; UNAVAILABLE
      *     if nothing can be stored now
      */
     Receipt ingest(TenantId tenant, WireFormat.OtlpRequest request, Transport transport)
             throws RequestException {
-        long began = System.nanoTime();
+        Push push = receive(tenant, request, transport);
         try {
-            return push(tenant, request, transport);
-        } finally {
-            metrics.pushDuration.record(System.nanoTime() - began, TimeUnit.NANOSECONDS);
+            return push.attempt();
+        } catch (RequestException e) {
+            throw push.refuse(e);
         }
     }
 
@@ -126,11 +127,10 @@ public final class Distributor {
             throw new IllegalStateException("the spans of checked log records are malformed", e);
         }
         int records = batch.spanCount();
+        Attempts attempts = new Attempts(tenant, batch, request.length(), services.ofLogs(tenant, batch));
         try {
-            IngestionLimits limit = limits.apply(tenant);
-            limitRate(tenant, limit, request.length(), records);
-            Receipt receipt =
-                    store(tenant, batch, limit.maxAttributeBytes(), services.ofLogs(tenant, batch));
+            attempts.limitRate();
+            Receipt receipt = attempts.store();
             logRecords.kept(tenant, records - receipt.rejectedSpans());
             if (receipt.rejectedSpans() > 0) {
                 logRecords.refused(tenant, receipt.rejectedSpans(), receipt.message());
@@ -138,7 +138,7 @@ public final class Distributor {
             return receipt;
         } catch (RequestException e) {
             logRecords.refused(tenant, records, e.getMessage());
-            debugging.discardedAll(tenant, batch, e.getMessage());
+            attempts.discard(e);
             warnings.warn(
                     List.of(tenant, e.code(), "logs"),
                     "refused a request of tenant {} with {} logged exceptions: {}",
@@ -149,19 +149,10 @@ public final class Distributor {
         }
     }
 
-    /**
-     * The sizes of request, in bytes, that a tenant's rate limit lets pass.
-     *
-     * @param now at this moment
-     * @param burst after any wait
-     */
-    record Allowance(long now, long burst) {}
-
-    /** For receivers that can wait for the rate limit instead of being refused. */
-    Allowance allowance(TenantId tenant) {
+    /** The bytes that a tenant's rate limit lets pass at this moment; negative after a large request. */
+    long allowance(TenantId tenant) {
         IngestionLimits limit = limits.apply(tenant);
-        long burst = limit.burstBytes();
-        return new Allowance(limiter(tenant, limit).available(limit.ownRateBytes(), burst), burst);
+        return limiter(tenant, limit).available(limit.ownRateBytes(), limit.burstBytes());
     }
 
     private RateLimiter limiter(TenantId tenant, IngestionLimits limit) {
@@ -169,8 +160,14 @@ public final class Distributor {
                 tenant, t -> new RateLimiter(System::nanoTime, limit.burstBytes()));
     }
 
-    private Receipt push(TenantId tenant, WireFormat.OtlpRequest request, Transport transport)
+    /**
+     * Validates a request and counts it as received, for receivers that can retry it themselves.
+     *
+     * @throws RequestException INVALID_ARGUMENT if it is malformed
+     */
+    Push receive(TenantId tenant, WireFormat.OtlpRequest request, Transport transport)
             throws RequestException {
+        long began = System.nanoTime();
         int length = request.length();
         metrics.ingress(tenant, length);
         SpanBatch batch;
@@ -183,46 +180,131 @@ public final class Distributor {
                     "the request is not a valid OTLP message: " + e.getMessage());
         }
         request.discarded().forEach(batch::addRejection);
-        int received = batch.spanCount() + batch.rejectedSpans();
-        if (received == 0) {
-            return length == 0 ? Receipt.ALL : NO_SPANS;
+        return new Push(new Attempts(tenant, batch, length, services.received(tenant, batch)), transport, began);
+    }
+
+    /** A request that can be attempted until it is stored or refused. Not thread-safe. */
+    final class Push {
+        private final Attempts attempts;
+        private final Transport transport;
+        private final long beganNanos;
+
+        private Push(Attempts attempts, Transport transport, long beganNanos) {
+            this.attempts = attempts;
+            this.transport = transport;
+            this.beganNanos = beganNanos;
         }
-        ServiceSpanCounts.Request counts = services.received(tenant, batch);
-        try {
-            IngestionLimits limit = limits.apply(tenant);
-            limitRate(tenant, limit, length, received);
-            metrics.received(tenant, length, received);
-            Receipt receipt = store(tenant, batch, limit.maxAttributeBytes(), counts);
-            transport.accepted().increment(received - receipt.rejectedSpans());
+
+        /**
+         * Tries to store the spans. A failed attempt counts in no metric.
+         *
+         * @throws RequestException as {@link #ingest}
+         */
+        Receipt attempt() throws RequestException {
+            int spans = attempts.spans;
+            if (spans == 0) {
+                return attempts.bytes == 0 ? Receipt.ALL : NO_SPANS;
+            }
+            if (attempts.limitRate()) {
+                metrics.received(attempts.tenant, attempts.bytes, spans);
+            }
+            Receipt receipt = attempts.store();
+            transport.accepted().increment(spans - receipt.rejectedSpans());
             transport.refused().increment(receipt.rejectedSpans());
+            metrics.pushDuration.record(System.nanoTime() - beganNanos, TimeUnit.NANOSECONDS);
             return receipt;
-        } catch (RequestException e) {
-            transport.refused().increment(received);
-            counts.refusedAll(e.getMessage());
-            debugging.discardedAll(tenant, batch, e.getMessage());
+        }
+
+        /** Counts and logs the failure of the last attempt as a refusal, and returns it. */
+        RequestException refuse(RequestException failure) {
+            transport.refused().increment(attempts.spans);
+            metrics.pushDuration.record(System.nanoTime() - beganNanos, TimeUnit.NANOSECONDS);
+            attempts.counts.refusedAll(failure.getMessage());
+            attempts.discard(failure);
             warnings.warn(
-                    List.of(tenant, e.code()),
+                    List.of(attempts.tenant, failure.code()),
                     "refused a request of tenant {} with {} spans: {}",
-                    tenant,
-                    received,
-                    e.getMessage());
-            throw e;
+                    attempts.tenant,
+                    attempts.spans,
+                    failure.getMessage());
+            return failure;
         }
     }
 
-    private void limitRate(TenantId tenant, IngestionLimits limit, int bytes, int spans)
-            throws RequestException {
+    /** The steps of storing a batch. A step that has succeeded is not repeated by the next attempt. */
+    private final class Attempts {
+        final TenantId tenant;
+        final SpanBatch batch;
+        final int bytes;
+
+        /** Valid or not. */
+        final int spans;
+
+        final ServiceSpanCounts.Request counts;
+        private boolean withinRate;
+        private SpanBatch truncated;
+
+        /** The limit of the tenant that the last attempt ran into, as a label of metrics. */
+        private Optional<String> tenantLimit = Optional.empty();
+
+        Attempts(TenantId tenant, SpanBatch batch, int bytes, ServiceSpanCounts.Request counts) {
+            this.tenant = tenant;
+            this.batch = batch;
+            this.bytes = bytes;
+            this.spans = batch.spanCount() + batch.rejectedSpans();
+            this.counts = counts;
+        }
+
+        /** Charges the rate limit; false if an earlier attempt has. */
+        boolean limitRate() throws RequestException {
+            if (withinRate) {
+                return false;
+            }
+            tenantLimit = Optional.of("rate_limited");
+            acquireRate(tenant, limits.apply(tenant), bytes);
+            tenantLimit = Optional.empty();
+            withinRate = true;
+            return true;
+        }
+
+        Receipt store() throws RequestException {
+            if (truncated == null) {
+                debugging.received(tenant, batch);
+                for (SpanRejection rejection : batch.rejections()) {
+                    metrics.discarded(tenant, rejection.reason().label(), rejection.spans());
+                }
+                if (batch.spanCount() == 0) {
+                    throw new RequestException(
+                            Status.Code.INVALID_ARGUMENT, batch.rejections().getFirst().example());
+                }
+                truncated = truncate(tenant, batch, limits.apply(tenant).maxAttributeBytes(), counts);
+            }
+            try {
+                return receipt(tenant, batch, sink.push(tenant, truncated), counts);
+            } catch (IngestBackpressureException e) {
+                tenantLimit = e.tenantLimit();
+                throw new RequestException(Status.Code.UNAVAILABLE, e.getMessage(), e.retryAfter());
+            }
+        }
+
+        /** No further attempt follows. */
+        void discard(RequestException failure) {
+            tenantLimit.ifPresent(reason -> metrics.discarded(tenant, reason, spans));
+            debugging.discardedAll(tenant, batch, failure.getMessage());
+        }
+    }
+
+    private void acquireRate(TenantId tenant, IngestionLimits limit, int bytes) throws RequestException {
         // Clients and alerts look for the first word of the messages.
-        if (bytes > limit.burstBytes()) {
-            metrics.discarded(tenant, "rate_limited", spans);
+        long largest = RateLimiter.largestBatch(limit.ownRateBytes(), limit.burstBytes());
+        if (bytes > largest) {
             throw RequestException.neverFits(
-                    "RATE_LIMITED: a request of %d bytes can never pass: tenant %s may send %d at once (ingestion.burst_size_bytes). Send smaller batches, or raise the limit"
-                            .formatted(bytes, tenant, limit.burstBytes()));
+                    "RATE_LIMITED: a request of %d bytes can never pass: tenant %s may send %d at once (ingestion.burst_size_bytes and rate_limit_bytes). Send smaller batches, or raise the limits"
+                            .formatted(bytes, tenant, largest));
         }
         if (limiter(tenant, limit).tryAcquire(bytes, limit.ownRateBytes(), limit.burstBytes())) {
             return;
         }
-        metrics.discarded(tenant, "rate_limited", spans);
         boolean retry = limit.retryInfo() && !retryAfter.isZero();
         throw new RequestException(
                 Status.Code.RESOURCE_EXHAUSTED,
@@ -237,24 +319,9 @@ public final class Distributor {
                 retry ? retryAfter : null);
     }
 
-    private Receipt store(
-            TenantId tenant, SpanBatch batch, int maxAttributeBytes, ServiceSpanCounts.Request counts)
-            throws RequestException {
-        debugging.received(tenant, batch);
+    /** Counts and logs the spans that were left out of a stored batch. */
+    private Receipt receipt(TenantId tenant, SpanBatch batch, PushResult stored, ServiceSpanCounts.Request counts) {
         List<SpanRejection> rejections = batch.rejections();
-        for (SpanRejection rejection : rejections) {
-            metrics.discarded(tenant, rejection.reason().label(), rejection.spans());
-        }
-        if (batch.spanCount() == 0) {
-            throw new RequestException(
-                    Status.Code.INVALID_ARGUMENT, rejections.getFirst().example());
-        }
-        PushResult stored;
-        try {
-            stored = sink.push(tenant, truncate(tenant, batch, maxAttributeBytes, counts));
-        } catch (IngestBackpressureException e) {
-            throw new RequestException(Status.Code.UNAVAILABLE, e.getMessage(), e.retryAfter());
-        }
         int rejected = batch.rejectedSpans() + stored.refusedSpans();
         if (rejected == 0) {
             return Receipt.ALL;

@@ -52,6 +52,7 @@ final class HttpReceiver implements HttpService {
     HttpReceiver(
             ReceiverSpec.Http receiver,
             Distributor distributor,
+            WaitingRequests waiting,
             MemoryAccount budget,
             Executor workers) {
         this.config = receiver.server();
@@ -59,7 +60,14 @@ final class HttpReceiver implements HttpService {
         this.formats = receiver.formats();
         this.inlets =
                 formats.stream()
-                        .map(f -> new Inlet(distributor, receiver, f.transport(), f.wire()))
+                        .map(
+                                f ->
+                                        new Inlet(
+                                                distributor,
+                                                receiver,
+                                                f.transport(),
+                                                f.wire(),
+                                                waiting))
                         .toList();
         this.budget = budget;
         this.workers = workers;

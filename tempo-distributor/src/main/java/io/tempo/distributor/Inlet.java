@@ -5,6 +5,8 @@ import io.tempo.core.server.RequestException;
 import io.tempo.core.tasks.Warnings;
 import io.tempo.distributor.format.OtlpAssembler;
 
+import java.util.Optional;
+
 /** One format on one transport, connected to the distributor. Thread-safe. */
 final class Inlet {
 
@@ -15,14 +17,23 @@ final class Inlet {
     private final Transport transport;
     private final WireFormat format;
 
+    /** Empty for OTLP, whose clients must retry. */
+    private final Optional<WaitingRequests> waiting;
+
     /**
      * @param transport its label in metrics
      */
-    Inlet(Distributor distributor, ReceiverSpec receiver, String transport, WireFormat format) {
+    Inlet(
+            Distributor distributor,
+            ReceiverSpec receiver,
+            String transport,
+            WireFormat format,
+            WaitingRequests waiting) {
         this.distributor = distributor;
         this.receiver = receiver.name();
         this.transport = distributor.transport(receiver.family(), transport);
         this.format = format;
+        this.waiting = Optional.of(waiting).filter(_ -> !receiver.family().equals("otlp"));
     }
 
     WireFormat format() {
@@ -44,18 +55,23 @@ final class Inlet {
             refused(e.getMessage());
             throw e;
         }
-        return store(tenant, request);
-    }
-
-    /** Stores the spans of a converted message. */
-    Receipt store(TenantId tenant, WireFormat.OtlpRequest request) throws RequestException {
-        return format instanceof OtlpLogsFormat
-                ? distributor.ingestLogs(tenant, request)
+        if (format instanceof OtlpLogsFormat) {
+            return distributor.ingestLogs(tenant, request);
+        }
+        return waiting.isPresent()
+                ? waiting.get()
+                        .store(tenant, receive(tenant, request), (long) length + request.length())
                 : distributor.ingest(tenant, request, transport);
     }
 
+    /** As {@link Distributor#receive}. */
+    Distributor.Push receive(TenantId tenant, WireFormat.OtlpRequest request)
+            throws RequestException {
+        return distributor.receive(tenant, request, transport);
+    }
+
     /** As {@link Distributor#allowance}. */
-    Distributor.Allowance allowance(TenantId tenant) {
+    long allowance(TenantId tenant) {
         return distributor.allowance(tenant);
     }
 

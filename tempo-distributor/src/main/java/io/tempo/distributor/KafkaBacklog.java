@@ -3,8 +3,6 @@ package io.tempo.distributor;
 import io.grpc.Status;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.otlp.ProtoWriter;
-import io.tempo.core.otlp.SpanRejection;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.tasks.Warnings;
 
@@ -12,48 +10,83 @@ import org.apache.kafka.common.TopicPartition;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 
 /**
  * The records that a Kafka receiver has read and not yet stored, by tenant. Those of a tenant that
  * is over its rate, or that storage refuses for now, stay here while the others are stored. Nothing
- * in this class waits for a limit. Not thread-safe.
+ * in this class waits for a limit.
+ *
+ * <p>Each record is a request of its own, so one that is read again after a crash or a rebalance is
+ * recognized as a retry. Not thread-safe.
  */
 final class KafkaBacklog {
 
-    /** Small records are stored together, since each write waits for a disk or a broker. */
-    private static final int REQUEST_BYTES = 1 << 20;
+    /** Small records are stored concurrently, since each write waits for a disk or a broker. */
+    private static final int CONCURRENT_BYTES = 1 << 20;
+
+    private static final int CONCURRENT_RECORDS = 500;
 
     /** No further records are read while the backlog is larger. */
     private static final int MAX_BYTES = 32 << 20;
+
+    /** Heap bytes of a record beside its content, about. */
+    private static final long ENTRY_BYTES = 100;
 
     /** After this, {@link #store} begins no more requests, so that the consumer polls in time. */
     private static final Duration STORE_TIME = Duration.ofSeconds(2);
 
     private static final BackoffConfig RETRIES =
-            new BackoffConfig(Duration.ofMillis(100), Duration.ofSeconds(10));
+            new BackoffConfig(Duration.ofMillis(100), Duration.ofSeconds(1));
 
-    private record Entry(TopicPartition partition, long offset, WireFormat.OtlpRequest request) {}
+    private static final class Entry {
+        final TopicPartition partition;
+        final long offset;
+        final WireFormat.OtlpRequest request;
+
+        /**
+         * Kept between attempts, so that the record counts once in metrics and in the rate limit.
+         */
+        Optional<Distributor.Push> push = Optional.empty();
+
+        Entry(TopicPartition partition, long offset, WireFormat.OtlpRequest request) {
+            this.partition = partition;
+            this.offset = offset;
+            this.request = request;
+        }
+
+        long heapBytes() {
+            return request.bytes().length + ENTRY_BYTES;
+        }
+    }
 
     private static final class Queue {
         final Deque<Entry> entries = new ArrayDeque<>();
+        long bytes;
         int failures;
         long dueNanos = System.nanoTime();
     }
 
     private final Warnings warnings = new Warnings(KafkaReceiver.class);
     private final Inlet inlet;
+    private final Executor workers;
+    private long bytes;
 
     /** Tenants take turns: the one that was served last is last. */
     private final LinkedHashMap<TenantId, Queue> queues = new LinkedHashMap<>();
 
-    KafkaBacklog(Inlet inlet) {
+    KafkaBacklog(Inlet inlet, Executor workers) {
+        this.workers = workers;
         this.inlet = inlet;
     }
 
@@ -63,15 +96,24 @@ final class KafkaBacklog {
             TopicPartition partition,
             long offset,
             WireFormat.OtlpRequest request) {
-        queues.computeIfAbsent(tenant, _ -> new Queue())
-                .entries
-                .add(new Entry(partition, offset, request));
+        Queue queue = queues.computeIfAbsent(tenant, _ -> new Queue());
+        queue.entries.add(new Entry(partition, offset, request));
+        count(queue, queue.entries.getLast().heapBytes());
+    }
+
+    private void count(Queue queue, long more) {
+        queue.bytes += more;
+        bytes += more;
     }
 
     /** Drops the records of partitions, whose next owner reads them again. */
     void remove(Collection<TopicPartition> partitions) {
+        Predicate<Entry> isRemoved = entry -> partitions.contains(entry.partition);
         for (Queue queue : queues.values()) {
-            queue.entries.removeIf(entry -> partitions.contains(entry.partition()));
+            count(
+                    queue,
+                    -queue.entries.stream().filter(isRemoved).mapToLong(Entry::heapBytes).sum());
+            queue.entries.removeIf(isRemoved);
         }
         queues.values().removeIf(queue -> queue.entries.isEmpty());
     }
@@ -80,21 +122,31 @@ final class KafkaBacklog {
         return queues.isEmpty();
     }
 
-    boolean isFull() {
-        return queues.values().stream()
-                        .flatMap(queue -> queue.entries.stream())
-                        .mapToLong(entry -> entry.request().length())
-                        .sum()
-                > MAX_BYTES;
+    boolean isEmpty(TenantId tenant) {
+        return !queues.containsKey(tenant);
     }
 
-    /** The offset of the first record that is not stored, of each partition that has one. */
-    Map<TopicPartition, Long> firstOffsets() {
-        Map<TopicPartition, Long> first = new HashMap<>();
-        for (Queue queue : queues.values()) {
-            queue.entries.forEach(
-                    entry -> first.merge(entry.partition(), entry.offset(), Math::min));
-        }
+    boolean isFull() {
+        return bytes > MAX_BYTES;
+    }
+
+    /**
+     * Whether a tenant has less than remains free, so that throttled tenants leave room for others.
+     */
+    boolean hasRoom(TenantId tenant) {
+        return isEmpty(tenant) || queues.get(tenant).bytes < MAX_BYTES - bytes;
+    }
+
+    /** The offset of each tenant's first record that is not stored, by partition. */
+    Map<TopicPartition, Map<TenantId, Long>> firstOffsets() {
+        Map<TopicPartition, Map<TenantId, Long>> first = new HashMap<>();
+        queues.forEach(
+                (tenant, queue) -> {
+                    for (Entry entry : queue.entries) {
+                        first.computeIfAbsent(entry.partition, _ -> new HashMap<>())
+                                .merge(tenant, entry.offset, Math::min);
+                    }
+                });
         return first;
     }
 
@@ -117,50 +169,52 @@ final class KafkaBacklog {
         }
     }
 
-    /** Stores the first records as one request; false if they have to wait. */
+    /** Stores the first records; false if some have to wait. */
     private boolean storeFirst(TenantId tenant, Queue queue) {
         if (System.nanoTime() - queue.dueNanos < 0) {
             return false;
         }
-        // Asked first, because the spans of a refused request are counted as discarded.
-        Distributor.Allowance allowance = inlet.allowance(tenant);
-        int firstBytes = queue.entries.getFirst().request().length();
-        if (firstBytes > allowance.now() && firstBytes <= allowance.burst()) {
-            warnings.warn(
-                    tenant,
-                    "tenant {} is over its ingestion.rate_limit_bytes; its records wait in Kafka,"
-                            + " and so do those behind them in {}",
-                    tenant,
-                    queue.entries.getFirst().partition());
-            return false;
-        }
-        long room = Math.min(REQUEST_BYTES, allowance.now());
-        ProtoWriter joined = new ProtoWriter(0);
-        List<SpanRejection> discarded = new ArrayList<>();
-        int count = 0;
+        // After a refusal, one record finds out whether the limit has cleared.
+        long room = queue.failures > 0 ? 0 : Math.min(CONCURRENT_BYTES, inlet.allowance(tenant));
+        SequencedMap<Entry, CompletableFuture<Boolean>> attempts = new LinkedHashMap<>();
         for (Entry entry : queue.entries) {
-            if (count > 0 && joined.size() + entry.request().length() > room) {
+            room -= entry.request.length();
+            if (!attempts.isEmpty() && (room < 0 || attempts.size() == CONCURRENT_RECORDS)) {
                 break;
             }
-            joined.raw(entry.request().bytes(), 0, entry.request().length());
-            discarded.addAll(entry.request().discarded());
-            count++;
+            attempts.put(
+                    entry, CompletableFuture.supplyAsync(() -> attempt(tenant, entry), workers));
         }
+        CompletableFuture.allOf(attempts.values().toArray(CompletableFuture<?>[]::new)).join();
+        attempts.keySet().forEach(_ -> count(queue, -queue.entries.removeFirst().heapBytes()));
+        attempts.values().removeIf(CompletableFuture::join);
+        for (Entry waiting : attempts.reversed().keySet()) {
+            queue.entries.addFirst(waiting);
+            count(queue, waiting.heapBytes());
+        }
+        if (attempts.isEmpty()) {
+            queue.failures = 0;
+            return true;
+        }
+        queue.dueNanos = System.nanoTime() + RETRIES.after(++queue.failures).toNanos();
+        return false;
+    }
+
+    /** Returns whether the record is done with: stored, or refused for good. */
+    private boolean attempt(TenantId tenant, Entry entry) {
         try {
-            inlet.store(
-                    tenant, new WireFormat.OtlpRequest(joined.array(), joined.size(), discarded));
-        } catch (RequestException e) {
-            // The distributor has counted and logged it. If the burst size was lowered just now,
-            // each record may still fit.
-            if (e.code() != Status.Code.INVALID_ARGUMENT || (e.httpStatus() == 413 && count > 1)) {
-                queue.dueNanos = System.nanoTime() + RETRIES.after(++queue.failures).toNanos();
-                return false;
+            if (entry.push.isEmpty()) {
+                entry.push = Optional.of(inlet.receive(tenant, entry.request));
             }
+            entry.push.get().attempt();
+            return true;
+        } catch (RequestException e) {
+            if (e.code() == Status.Code.INVALID_ARGUMENT) {
+                entry.push.ifPresent(push -> push.refuse(e));
+                return true;
+            }
+            warnings.warn(tenant, "records of tenant {} wait in Kafka: {}", tenant, e.getMessage());
+            return false;
         }
-        queue.failures = 0;
-        for (int i = 0; i < count; i++) {
-            queue.entries.removeFirst();
-        }
-        return true;
     }
 }

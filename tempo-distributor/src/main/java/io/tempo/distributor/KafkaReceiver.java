@@ -7,6 +7,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.KafkaReceiverConfig;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
@@ -33,14 +34,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 
 /**
  * Consumes topics whose records are messages of spans, as an OpenTelemetry Collector's Kafka
- * exporter writes them. Offsets are committed after the spans are stored, so delivery is at least
- * once. A record that can never be stored is skipped, counted and logged.
+ * exporter writes them. Offsets are committed after the spans are stored, so a crash loses nothing,
+ * and records that are read again are recognized as retries. A record that can never be stored is
+ * skipped, counted and logged.
  *
- * <p>A partition whose records have to wait is paused. The consumer keeps polling meanwhile, or it
- * would be removed from its group and could commit nothing.
+ * <p>Records that a limit holds back wait in a {@link KafkaBacklog}. With one tenant, their
+ * partition is paused; with several, the others read on ({@link TenantOffsets}). The consumer keeps
+ * polling meanwhile, or it would be removed from its group and could commit nothing.
  */
 final class KafkaReceiver implements AutoCloseable {
 
@@ -57,6 +61,7 @@ final class KafkaReceiver implements AutoCloseable {
     private final KafkaTopics topics;
     private final KafkaTenants tenants;
     private final Inlet inlet;
+    private final Executor workers;
     private final CountDownLatch stop = new CountDownLatch(1);
     private final Thread thread;
     private int failures;
@@ -67,13 +72,19 @@ final class KafkaReceiver implements AutoCloseable {
      * @param key of the receiver's block
      * @throws IOException as {@link #check}
      */
-    KafkaReceiver(String key, KafkaReceiverConfig config, KafkaTenants tenants, Inlet inlet)
+    KafkaReceiver(
+            String key,
+            KafkaReceiverConfig config,
+            KafkaTenants tenants,
+            Inlet inlet,
+            Executor workers)
             throws IOException {
         this.key = key;
         this.settings = KafkaReceiverSettings.of(key, config);
         this.topics = new KafkaTopics(key, config);
         this.tenants = tenants;
         this.inlet = inlet;
+        this.workers = workers;
         thread = Thread.ofPlatform().name("kafka-receiver").daemon().start(this::run);
     }
 
@@ -113,8 +124,9 @@ final class KafkaReceiver implements AutoCloseable {
     private final class Session implements ConsumerRebalanceListener {
 
         private final Consumer<byte[], byte[]> consumer;
-        private final KafkaBacklog backlog = new KafkaBacklog(inlet);
+        private final KafkaBacklog backlog = new KafkaBacklog(inlet, workers);
         private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
+        private final Map<TopicPartition, TenantOffsets> offsets = new HashMap<>();
 
         /** The first check comes when the consumer has had time to join its group. */
         private long topicCheckNanos = System.nanoTime() + BROKER_TIME.toNanos();
@@ -126,13 +138,19 @@ final class KafkaReceiver implements AutoCloseable {
         void consume() {
             topics.subscribe(consumer, this);
             while (stop.getCount() > 0) {
-                consumer.poll(backlog.isEmpty() ? POLL_TIME : POLL_TIME_WITH_BACKLOG)
-                        .forEach(this::add);
+                boolean idle =
+                        backlog.isEmpty()
+                                && offsets.values().stream().noneMatch(TenantOffsets::anyBehind);
+                consumer.poll(idle ? POLL_TIME : POLL_TIME_WITH_BACKLOG).forEach(this::add);
                 backlog.store();
-                Map<TopicPartition, Long> waiting = backlog.firstOffsets();
+                Map<TopicPartition, Map<TenantId, Long>> waiting = backlog.firstOffsets();
                 commit(waiting);
+                offsets.keySet().forEach(this::takeTurns);
                 Set<TopicPartition> assigned = consumer.assignment();
-                Set<TopicPartition> paused = backlog.isFull() ? assigned : waiting.keySet();
+                Set<TopicPartition> paused =
+                        backlog.isFull()
+                                ? assigned
+                                : tenants.isSingle() ? waiting.keySet() : Set.of();
                 consumer.pause(paused);
                 consumer.resume(Sets.difference(consumer.paused(), paused));
                 if (System.nanoTime() - topicCheckNanos > 0) {
@@ -145,18 +163,49 @@ final class KafkaReceiver implements AutoCloseable {
         private void add(ConsumerRecord<byte[], byte[]> record) {
             TopicPartition partition = new TopicPartition(record.topic(), record.partition());
             byte[] value = record.value() == null ? new byte[0] : record.value();
+            TenantOffsets positions = offsets.get(partition);
+            // Problems of a record are reported once, although it may be read several times.
+            boolean report = positions.isNew(record.offset());
             try {
                 TenantId tenant = tenants.of(record.headers());
+                boolean hasRoom = tenants.isSingle() || backlog.hasRoom(tenant);
+                if (!positions.take(tenant, record.offset(), value.length, hasRoom)) {
+                    return;
+                }
+                report = true;
                 WireFormat.OtlpRequest request =
                         inlet.format().toOtlp(value, value.length, OtlpAssembler.Memory.UNLIMITED);
-                // A malformed request must not be joined with sound ones.
+                // Here the error can name the offset.
                 OtlpScanner.scan(request.bytes(), 0, request.length());
                 backlog.add(tenant, partition, record.offset(), request);
             } catch (RequestException | OtlpException | IllegalArgumentException e) {
-                inlet.refused(
-                        "skipped offset %d of %s: %s"
-                                .formatted(record.offset(), partition, e.getMessage()));
+                if (report) {
+                    inlet.refused(
+                            "skipped offset %d of %s: %s"
+                                    .formatted(record.offset(), partition, e.getMessage()));
+                }
             }
+        }
+
+        /** Goes back for the records of tenants that were passed over, or on to new ones. */
+        private void takeTurns(TopicPartition partition) {
+            boolean atEnd =
+                    offsets.get(partition).anyBehind()
+                            && consumer.currentLag(partition).orElse(1) <= 0;
+            offsets.get(partition)
+                    .nextSeek(backlog::isEmpty, atEnd)
+                    .ifPresent(offset -> seek(partition, offset));
+        }
+
+        private void seek(TopicPartition partition, long offset) {
+            // Before the first record, the consumer would be reset and might skip to the end.
+            long first = consumer.beginningOffsets(Set.of(partition), BROKER_TIME).get(partition);
+            if (first > offset) {
+                inlet.refused(
+                        "Kafka deleted offsets %d to %d of %s before all were stored; raise the topic's retention or the tenants' limits"
+                                .formatted(offset, first - 1, partition));
+            }
+            consumer.seek(partition, Math.max(first, offset));
         }
 
         /**
@@ -164,13 +213,19 @@ final class KafkaReceiver implements AutoCloseable {
          * without records too: with {@code initial_offset: latest}, a restart would otherwise skip
          * the records that came in between.
          */
-        private void commit(Map<TopicPartition, Long> waiting) {
+        private void commit(Map<TopicPartition, Map<TenantId, Long>> waiting) {
             Map<TopicPartition, OffsetAndMetadata> changed = new HashMap<>();
             for (TopicPartition partition : consumer.assignment()) {
-                position(partition)
-                        .map(next -> new OffsetAndMetadata(waiting.getOrDefault(partition, next)))
-                        .filter(offset -> !offset.equals(committed.get(partition)))
-                        .ifPresent(offset -> changed.put(partition, offset));
+                Optional<Long> position = position(partition);
+                if (position.isPresent()) {
+                    offsets.get(partition).readUpTo(position.get());
+                    OffsetAndMetadata offset =
+                            offsets.get(partition)
+                                    .toCommit(waiting.getOrDefault(partition, Map.of()));
+                    if (!offset.equals(committed.get(partition))) {
+                        changed.put(partition, offset);
+                    }
+                }
             }
             if (!changed.isEmpty()) {
                 consumer.commitSync(changed, BROKER_TIME);
@@ -198,9 +253,10 @@ final class KafkaReceiver implements AutoCloseable {
                 }
             } catch (TimeoutException e) {
                 log.warn(
-                        "{}: no answer from the brokers at {}, will retry",
+                        "{}: no answer from the brokers at {}, will retry: {}",
                         key,
-                        settings.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG));
+                        settings.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG),
+                        KafkaClients.REAL.explainTimeout(settings));
             }
         }
 
@@ -208,11 +264,19 @@ final class KafkaReceiver implements AutoCloseable {
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
             backlog.remove(partitions);
             partitions.forEach(committed::remove);
+            partitions.forEach(offsets::remove);
         }
 
         @Override
         public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-            // They are read from their committed offsets.
+            Map<TopicPartition, OffsetAndMetadata> commits =
+                    consumer.committed(Set.copyOf(partitions), BROKER_TIME);
+            for (TopicPartition partition : partitions) {
+                TenantOffsets positions =
+                        new TenantOffsets(tenants.mapping(), commits.get(partition));
+                offsets.put(partition, positions);
+                positions.nextSeek(_ -> false, false).ifPresent(offset -> seek(partition, offset));
+            }
         }
     }
 

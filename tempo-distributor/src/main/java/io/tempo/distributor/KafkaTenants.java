@@ -2,6 +2,8 @@ package io.tempo.distributor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Ascii;
+
 import io.tempo.core.config.KafkaReceiverConfig;
 import io.tempo.core.model.TenantId;
 
@@ -66,6 +68,19 @@ final class KafkaTenants {
     /** Whether no record can have a tenant. */
     boolean isEmpty() {
         return use == HeaderUse.IGNORED && configured.isEmpty();
+    }
+
+    /** Whether all records have the same tenant. */
+    boolean isSingle() {
+        return use != HeaderUse.NAMES_THE_TENANT;
+    }
+
+    /** Text that differs between configurations that give a record different tenants. */
+    String mapping() {
+        return "tenants="
+                + Ascii.toLowerCase(use.name())
+                + "/"
+                + configured.map(TenantId::value).orElse("");
     }
 
     /**

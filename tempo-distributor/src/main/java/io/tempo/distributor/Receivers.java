@@ -50,6 +50,7 @@ public final class Receivers implements AutoCloseable {
     private final Distributor distributor;
     private final Gate gate;
     private final MemoryAccount budget;
+    private final WaitingRequests waiting;
 
     /**
      * Receivers that store nothing until {@link #start}.
@@ -61,6 +62,7 @@ public final class Receivers implements AutoCloseable {
         this.distributor = distributor;
         this.gate = gate;
         this.budget = budget;
+        this.waiting = new WaitingRequests(budget.limit() / 2);
     }
 
     /**
@@ -120,7 +122,7 @@ public final class Receivers implements AutoCloseable {
     private void addRoute(ReceiverSpec.Http http, ServerBuilder builder) {
         builder.service(
                 http.route(),
-                new HttpReceiver(http, distributor, budget, workers)
+                new HttpReceiver(http, distributor, waiting, budget, workers)
                         .decorate(Access.WRITE)
                         .decorate(CrossOrigin.forSpans(http.server().cors()))
                         .decorate(distributor.refusedOrigins().observer(http)));
@@ -136,7 +138,7 @@ public final class Receivers implements AutoCloseable {
     }
 
     private void addMethod(ReceiverSpec.Grpc grpc, ServerBuilder builder) {
-        Inlet inlet = new Inlet(distributor, grpc, "grpc", grpc.wire());
+        Inlet inlet = new Inlet(distributor, grpc, "grpc", grpc.wire(), waiting);
         builder.service(
                 grpc.method(),
                 new GrpcReceiver(grpc, inlet, budget, workers).decorate(Access.WRITE));
@@ -165,7 +167,7 @@ public final class Receivers implements AutoCloseable {
     private void start(ReceiverSpec.Udp udp, boolean multitenancy) throws IOException {
         Optional<TenantId> tenant = tenant(udp, udp.socket().tenant(), multitenancy);
         if (tenant.isPresent()) {
-            Inlet inlet = new Inlet(distributor, udp, udp.transport(), udp.wire());
+            Inlet inlet = new Inlet(distributor, udp, udp.transport(), udp.wire(), waiting);
             UdpReceiver receiver = new UdpReceiver(udp.socket(), tenant.get(), inlet, budget);
             others.add(receiver);
             ports.put(udp.name(), receiver.address().getPort());
@@ -178,8 +180,8 @@ public final class Receivers implements AutoCloseable {
                 new KafkaTenants(
                         kafka.key(), kafka.consumer(), multitenancy, gate.requiresTokens());
         if (!tenants.isEmpty()) {
-            Inlet inlet = new Inlet(distributor, kafka, "kafka", kafka.wire());
-            others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenants, inlet));
+            Inlet inlet = new Inlet(distributor, kafka, "kafka", kafka.wire(), waiting);
+            others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenants, inlet, workers));
         }
     }
 
@@ -221,6 +223,7 @@ public final class Receivers implements AutoCloseable {
     /** Stops receiving, and waits for the messages that have arrived whole. */
     @Override
     public void close() {
+        waiting.stop();
         Servers.stop(servers);
         for (AutoCloseable receiver : others) {
             try {

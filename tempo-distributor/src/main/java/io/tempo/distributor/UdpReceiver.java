@@ -22,11 +22,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Receives one message per datagram. One thread empties the socket into a bounded queue, and
- * workers store the spans. UDP cannot refuse or delay a sender, so datagrams that cannot be stored
- * are dropped, counted and logged.
+ * workers store the spans. UDP cannot refuse or delay a sender, so the queue takes datagrams while
+ * the workers wait for a limit to clear. The rest are dropped, counted and logged.
  */
 final class UdpReceiver implements AutoCloseable {
 
@@ -38,6 +39,7 @@ final class UdpReceiver implements AutoCloseable {
     private final TenantId tenant;
     private final Inlet inlet;
     private final MemoryAccount budget;
+    private final AtomicLong queuedBytes = new AtomicLong();
     private final DatagramChannel channel;
     private final ExecutorService workers;
     private final Thread reader;
@@ -107,16 +109,18 @@ final class UdpReceiver implements AutoCloseable {
             inlet.refused("a datagram of " + length + " bytes exceeds max_packet_size");
             return;
         }
-        if (!budget.tryAcquire(length)) {
+        // A throttled queue must leave memory for the other receivers.
+        if (!budget.tryAcquireShare(length, queuedBytes.get(), 1)) {
             inlet.refused("the memory for request bodies is used up");
             return;
         }
+        queuedBytes.addAndGet(length);
         byte[] message = new byte[length];
         datagram.get(message);
         try {
             workers.execute(() -> store(message));
         } catch (RejectedExecutionException full) {
-            budget.release(length);
+            release(length);
             inlet.refused("the queue of datagrams is full; raise queue_size or workers");
         }
     }
@@ -130,8 +134,13 @@ final class UdpReceiver implements AutoCloseable {
         } catch (RuntimeException e) {
             log.error("storing a datagram failed", e);
         } finally {
-            budget.release(message.length);
+            release(message.length);
         }
+    }
+
+    private void release(int bytes) {
+        queuedBytes.addAndGet(-bytes);
+        budget.release(bytes);
     }
 
     /** Stops listening, and stores the datagrams that are queued. */

@@ -360,14 +360,14 @@ class ReceiversTest {
     @Test
     void whatCanNeverPassAsksForNoOtherTry() throws Exception {
         byte[] body = Requests.of(10).toByteArray();
-        limits = new IngestionLimits(1_000_000, 1, true, 0, 1);
+        limits = new IngestionLimits(10, 1, true, 0, 1);
         var response = post(PROTOBUF, body);
         assertThat(response.statusCode()).isEqualTo(413);
         assertThat(response.headers().firstValue("retry-after")).isEmpty();
         var status = com.google.rpc.Status.parseFrom(response.body());
         assertThat(status.getMessage())
                 .startsWith("RATE_LIMITED: a request of " + body.length + " bytes can never pass")
-                .contains("single-tenant", "may send 1 at once", "ingestion.burst_size_bytes");
+                .contains("single-tenant", "may send 301 at once", "ingestion.burst_size_bytes");
         assertThat(status.getDetailsCount()).isZero();
 
         ResponseHeaders answer = call(grpcPort, OTLP_GRPC_PATH, body);

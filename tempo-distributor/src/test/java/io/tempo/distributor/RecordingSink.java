@@ -8,7 +8,9 @@ import io.tempo.core.otlp.SpanBatch;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Keeps what it is given, or refuses as it is told. */
 final class RecordingSink implements SpanSink {
@@ -19,9 +21,19 @@ final class RecordingSink implements SpanSink {
     volatile PushResult answer = PushResult.ALL_STORED;
     volatile boolean full;
 
+    /** The tenants that are at their limit of live traces. */
+    volatile Set<TenantId> throttled = Set.of();
+
+    final AtomicInteger refusals = new AtomicInteger();
+
     @Override
     public PushResult push(TenantId tenant, SpanBatch batch) throws IngestBackpressureException {
+        if (throttled.contains(tenant)) {
+            refusals.incrementAndGet();
+            throw IngestBackpressureException.ofTenantLimit("live_traces_exceeded", "too many", Duration.ofSeconds(4));
+        }
         if (full) {
+            refusals.incrementAndGet();
             throw new IngestBackpressureException("nothing fits", Duration.ofSeconds(2));
         }
         pushes.add(new Push(tenant, batch));

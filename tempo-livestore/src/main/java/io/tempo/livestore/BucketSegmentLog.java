@@ -2,6 +2,7 @@ package io.tempo.livestore;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.ingest.RequestPart;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.livestore.bucketlog.BucketLog;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * A segment's share of the log in the bucket. It has the {@link SegmentRecord}s of a local log, and
@@ -36,11 +38,16 @@ record BucketSegmentLog(BucketLog log, TenantId tenant, UUID storedBlock) implem
     }
 
     @Override
-    public long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis) {
+    public long append(
+            SpanBatch batch,
+            int[] spans,
+            Supplier<RequestPart> part,
+            int maxAttributeBytes,
+            long nowMillis) {
         append(
                 SegmentRecord.PUSHED,
                 SegmentRecord.pushedDetails(nowMillis, maxAttributeBytes),
-                SegmentRecord.pushedBody(batch, spans));
+                SegmentRecord.pushedBody(batch, spans, part.get()));
         return 0;
     }
 

@@ -88,9 +88,18 @@ final class LiveMemory {
         return isNearlyFullWith(0);
     }
 
+    boolean isWriting() {
+        return writing.get() > 0;
+    }
+
     /** Whether blocks are being written, but too slowly to keep memory free. */
     boolean isBehind() {
-        return writing.get() > 0 && isNearlyFull();
+        return isWriting() && isNearlyFull();
+    }
+
+    /** Heap bytes of the segments that are being written, or wait for a writer. */
+    long closedBytes() {
+        return segments.get() - heads.get();
     }
 
     /** Whether it would be with so many bytes more. */

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -54,8 +55,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     /** A span takes at least so much memory, and so does a trace. */
     private static final long LEAST_ROW_BYTES = 100;
 
-    /** How long a request waits for blocks to be written; a refusal would cost its sender more. */
-    private static final Duration LONGEST_DELAY = Duration.ofSeconds(3);
+    /** How long a request waits for blocks to be written; far less than the timeouts of clients. */
+    private static final Duration LONGEST_DELAY = Duration.ofMillis(500);
 
     private final LiveStoreSettings settings;
 
@@ -68,6 +69,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     private final TaskQueue uploads;
 
     private final FinishedLogs finishedLogs;
+    private final RequestFiles requestFiles;
     private final LiveTenants tenants;
     private final DiskGuard disk;
     private final Capacity capacity;
@@ -141,6 +143,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                         new LiveStoreMetrics(registry),
                         new LiveMemory(settings.memoryLimitBytes()));
         this.finishedLogs = new FinishedLogs(seams.walFiles());
+        this.requestFiles = new RequestFiles(settings.walPath(), clock);
         this.tenants =
                 new LiveTenants(
                         context,
@@ -151,7 +154,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                                                 seams.walFiles(),
                                                 settings.walPath(),
                                                 tenant,
-                                                finishedLogs)));
+                                                finishedLogs,
+                                                requestFiles)));
         this.disk = new DiskGuard(seams.usableDiskBytes(), reserve);
         this.capacity = new Capacity(context, tenants);
         context.metrics().watch(() -> tasks.pending() + uploads.pending(), context.memory());
@@ -175,9 +179,13 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         return context.memory().held();
     }
 
-    /** Whether spans arrive faster than blocks are written, so that memory is getting short. */
+    /**
+     * Whether spans arrive faster than blocks are written. This holds long before requests are
+     * delayed, so that scans can give way first.
+     */
     public boolean isBehind() {
-        return context.memory().isBehind();
+        LiveMemory memory = context.memory();
+        return memory.isBehind() || (memory.isWriting() && memory.closedBytes() > settings.maxHeadMemoryBytes());
     }
 
     /** The account that a takeover shares with this store. */
@@ -195,10 +203,21 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
     /**
      * Brings back what an earlier process left, then takes requests.
      *
+     * @param requests learns which recent requests are stored, so that it recognizes their retries
      * @throws IOException naming the directory, if it cannot be used, or is in use by another
      *     process
      */
-    public synchronized void start() throws IOException {
+    public void start(RecentRequests requests) throws IOException {
+        Clock clock = context.clock();
+        start((tenant, part, arrival) -> requests.restore(tenant, part, Duration.ofMillis(clock.millis() - arrival)));
+    }
+
+    /** Starts a store whose clients are not recognized when they retry. */
+    public void start() throws IOException {
+        start((_, _, _) -> {});
+    }
+
+    private synchronized void start(RequestFiles.Listener requests) throws IOException {
         directoryLock = DirectoryLock.take("live_store.wal.path", settings.walPath());
         // Local and stored blocks share a cache, since the same queries read them.
         ColumnCache columns = backend.store().columns();
@@ -210,8 +229,8 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                         columns,
                         store -> new IndexStore(store, 0));
         completer = new SegmentCompleter(context, blocks, tasks, this::completed);
-        Recovery started = new Recovery(context, blocks, tenants, finishedLogs);
-        started.begin();
+        Recovery started = new Recovery(context, blocks, tenants, finishedLogs, requestFiles);
+        started.begin(requests);
         recovery = started;
         running = true;
         if (timers) {
@@ -249,6 +268,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         long limit = context.settings().memoryLimitBytes();
         if (2 * LEAST_ROW_BYTES * batch.spanCount() > limit
                 && LEAST_ROW_BYTES * (batch.spanCount() + batch.byTrace().count()) > limit) {
+            context.metrics().neverFits(tenant, batch.spanCount());
             return neverFits(batch, limit);
         }
         Optional<String> refusal = disk.refusal(batch.wireBytes());
@@ -304,7 +324,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         String message =
                 "the %,d spans of the request need more than the %,d bytes of memory for all recent spans: send smaller batches, or give the server more heap"
                         .formatted(batch.spanCount(), limit);
-        return new PushResult(List.of(new PushResult.Refusal("live_traces_exceeded", batch.spanCount(), message, all)));
+        return new PushResult(List.of(new PushResult.Refusal(LiveTenant.LIVE_TRACES_EXCEEDED, batch.spanCount(), message, all)));
     }
 
     // ---- queries ----
@@ -359,6 +379,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
         }
         submitDue();
         tenants.discardEmpty();
+        requestFiles.deleteExpired();
         capacity.count(backend.list());
         tenants.all().forEach(tenant -> tenant.makeRows(now));
     }
@@ -532,6 +553,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
      * @throws IOException if a file cannot be deleted; the next call tries again
      */
     public Optional<Path> purge(TenantId tenant, Instant until) throws IOException {
+        requestFiles.forget(tenant);
         Optional<LiveTenant> live = tenants.find(tenant);
         if (live.isPresent()) {
             Instant now = context.clock().instant();

@@ -53,7 +53,6 @@ final class LiveStoreMetrics {
         final Counter recordsProcessed;
         final Counter tracesCreated;
         final Counter traceTooLarge;
-        final Counter liveTracesExceeded;
         private final List<LiveTenant> parts = new CopyOnWriteArrayList<>();
         private final List<Meter> gauges = new ArrayList<>();
 
@@ -70,7 +69,8 @@ final class LiveStoreMetrics {
                     registry.counter("tempo_live_store_records_processed_total", "tenant", id);
             tracesCreated = registry.counter("tempo_live_store_traces_created_total", "tenant", id);
             traceTooLarge = discarded(registry, id, "trace_too_large");
-            liveTracesExceeded = discarded(registry, id, "live_traces_exceeded");
+            // The distributor counts these; rate() needs the series before the first refusal.
+            discarded(registry, id, LiveTenant.LIVE_TRACES_EXCEEDED);
             gauge(registry, id, "tempo_live_store_live_traces", LiveTenant::liveTraces);
             gauge(registry, id, "tempo_live_store_live_trace_bytes", LiveTenant::memoryBytes);
         }
@@ -180,5 +180,10 @@ final class LiveStoreMetrics {
         return Timer.builder(name)
                 .serviceLevelObjectives(Histograms.doubling(Duration.ofSeconds(1), 10))
                 .register(registry);
+    }
+
+    /** Counts the spans of a request that is too large for the memory. */
+    void neverFits(TenantId tenant, int spans) {
+        OfTenant.discarded(registry, tenant.value(), LiveTenant.LIVE_TRACES_EXCEEDED).increment(spans);
     }
 }

@@ -1,11 +1,14 @@
 package io.tempo.livestore;
 
+import com.google.common.base.Suppliers;
+
 import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.index.tracerows.TableRows;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.LiveTraces;
 import io.tempo.core.ingest.PushResult;
+import io.tempo.core.ingest.RequestPart;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -25,7 +28,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +36,7 @@ import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -43,6 +46,9 @@ import java.util.stream.Stream;
 final class LiveTenant {
 
     private static final Logger LOG = LoggerFactory.getLogger(LiveTenant.class);
+    /** A label of {@code tempo_discarded_spans_total}. */
+    static final String LIVE_TRACES_EXCEEDED = "live_traces_exceeded";
+
     private static final Duration RETRY_SOON = Duration.ofSeconds(1);
     private static final Duration RETRY_LATER = Duration.ofSeconds(10);
 
@@ -143,9 +149,8 @@ final class LiveTenant {
     record Logged(SegmentLog log, long position) {}
 
     /**
-     * Waits while full segments queue up behind those that are being written, or use up the memory.
-     * More spans would only
-     * take memory and the writers' processors, until requests are refused.
+     * Waits while full segments queue up behind those that are being written, and memory is short.
+     * More spans would only take the rest of it and the writers' processors, until requests are refused.
      *
      * @param most it returns after this time at the latest
      */
@@ -153,7 +158,7 @@ final class LiveTenant {
         lock.lock();
         try {
             long left = most.toNanos();
-            while (left > 0 && isAheadOfWriters()) {
+            while (left > 0 && isAheadOfWriters() && context.memory().isNearlyFull()) {
                 left = completionEnded.awaitNanos(left);
             }
             if (left < most.toNanos()) {
@@ -192,22 +197,19 @@ final class LiveTenant {
                 return null;
             }
             checkMemory();
+            checkLiveTraces(batch, limits.maxLiveTraces(), now);
             int liveBefore = traces.live();
-            LiveTraces.Admission admission =
-                    traces.admit(batch, now, limits.maxBytesPerTrace(), limits.maxLiveTraces());
+            LiveTraces.Admission admission = traces.admit(batch, now, limits.maxBytesPerTrace());
             liveTraces = traces.live();
             metrics.tracesCreated.increment(Math.max(0, traces.live() - liveBefore));
             metrics.bytesReceived.increment(batch.wireBytes());
             metrics.recordsProcessed.increment();
-            metrics.traceTooLarge.increment(admission.traceTooLarge);
-            metrics.liveTracesExceeded.increment(admission.liveTracesExceeded);
-            PushResult result =
-                    admission.result(id, limits.maxBytesPerTrace(), limits.maxLiveTraces(), batch);
-            SpanBatch stored = admission.marked(batch);
+            metrics.traceTooLarge.increment(admission.refused);
+            PushResult result = admission.result(id, limits.maxBytesPerTrace(), batch);
             int closedBefore = cut.size();
             List<Logged> logged;
             try {
-                logged = store(stored, admission, limits.maxAttributeBytes(), now);
+                logged = store(batch, admission, limits.maxAttributeBytes(), now);
             } catch (RuntimeException | OutOfMemoryError e) {
                 traces.undo(batch); // the request comes again
                 throw e;
@@ -230,23 +232,30 @@ final class LiveTenant {
 
     /** Writes all logs first, so that a request that a disk refuses is in no columns. */
     private List<Logged> store(
-            SpanBatch batch, LiveTraces.Admission admission, int maxAttributeBytes, long now)
+            SpanBatch request, LiveTraces.Admission admission, int maxAttributeBytes, long now)
             throws IOException {
+        record Share(Segment segment, int[] spans, Supplier<RequestPart> part) {}
+        SpanBatch batch = admission.marked(request);
         int[][] routes = SpanRoutes.of(batch, admission, draining);
-        Map<Segment, int[]> shares = new LinkedHashMap<>();
+        List<Share> shares = new ArrayList<>();
         List<Logged> logged = new ArrayList<>();
         for (int i = 0; i < routes.length; i++) {
-            if (routes[i].length > 0) {
+            int[] spans = routes[i];
+            if (spans.length > 0) {
                 Segment segment = i < draining.size() ? draining.get(i) : head();
-                long position = segment.log.append(batch, routes[i], maxAttributeBytes, now);
+                Supplier<RequestPart> part = Suppliers.memoize(() -> RequestPart.of(request, spans));
+                long position = segment.log.append(batch, spans, part, maxAttributeBytes, now);
                 logged.add(new Logged(segment.log, position));
-                shares.put(segment, routes[i]);
+                shares.add(new Share(segment, spans, part));
             }
         }
         if (!shares.isEmpty()) {
             arrivals.add(batch, moment());
         }
-        shares.forEach((segment, spans) -> append(segment, batch, spans, maxAttributeBytes, now));
+        for (Share share : shares) {
+            append(share.segment, batch, share.spans, maxAttributeBytes, now);
+            share.segment.log.inColumns(share.part, now);
+        }
         return logged;
     }
 
@@ -266,6 +275,19 @@ final class LiveTenant {
                         segment.columns(), first, now, segment.cutMillis, context.settings());
         context.metrics().tracesCarried.increment(continued);
         account(segment);
+    }
+
+    private void checkLiveTraces(SpanBatch batch, int most, long now) throws IngestBackpressureException {
+        LiveStoreSettings settings = context.settings();
+        Duration wait =
+                traces.untilRoom(batch, now, most, settings.maxTraceIdle().toMillis(), settings.maxTraceLive().toMillis());
+        if (wait.isPositive()) {
+            throw IngestBackpressureException.ofTenantLimit(
+                    LIVE_TRACES_EXCEEDED,
+                    "LIVE_TRACES_EXCEEDED: tenant %s has %,d live traces, and its limit is %,d (ingestion.max_traces_per_user). Send the request again later, or raise the limit"
+                            .formatted(id, traces.live(), most),
+                    Duration.ofSeconds(Math.ceilDiv(wait.toMillis(), 1000)));
+        }
     }
 
     private void checkMemory() throws IngestBackpressureException {

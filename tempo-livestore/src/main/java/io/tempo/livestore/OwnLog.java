@@ -1,9 +1,13 @@
 package io.tempo.livestore;
 
+import io.tempo.core.ingest.RequestPart;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.livestore.wal.WalFile;
 import io.tempo.livestore.wal.WalWriter;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,9 +15,12 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /** A segment's own write-ahead log: one file, which is deleted when the segment is a block. */
 final class OwnLog implements SegmentLog {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OwnLog.class);
 
     private final UUID blockId;
     private final Path path;
@@ -22,8 +29,16 @@ final class OwnLog implements SegmentLog {
     private final WalWriter writer;
 
     private final FinishedLogs finished;
+    private final RequestFiles requestFiles;
+    private final RequestFiles.Entries requests = new RequestFiles.Entries();
 
-    private OwnLog(UUID blockId, Path path, WalWriter writer, FinishedLogs finished) {
+    private OwnLog(
+            UUID blockId,
+            Path path,
+            WalWriter writer,
+            FinishedLogs finished,
+            RequestFiles requestFiles) {
+        this.requestFiles = requestFiles;
         this.blockId = blockId;
         this.path = path;
         this.writer = writer;
@@ -31,8 +46,9 @@ final class OwnLog implements SegmentLog {
     }
 
     /** The log of an earlier process, from which a segment is made again. */
-    static OwnLog replayed(UUID blockId, Path path, FinishedLogs finished) {
-        return new OwnLog(blockId, path, null, finished);
+    static OwnLog replayed(
+            UUID blockId, Path path, FinishedLogs finished, RequestFiles requestFiles) {
+        return new OwnLog(blockId, path, null, finished, requestFiles);
     }
 
     /**
@@ -41,20 +57,30 @@ final class OwnLog implements SegmentLog {
      * @param directory where they are
      * @param finished deletes them
      */
-    record Files(WalFile.Factory files, Path directory, TenantId tenant, FinishedLogs finished)
+    record Files(
+            WalFile.Factory files,
+            Path directory,
+            TenantId tenant,
+            FinishedLogs finished,
+            RequestFiles requestFiles)
             implements Source {
 
         @Override
         public SegmentLog begin(UUID blockId, Instant now) throws IOException {
             WalWriter writer = WalWriter.create(files, directory, blockId, tenant, now);
-            return new OwnLog(blockId, writer.path(), writer, finished);
+            return new OwnLog(blockId, writer.path(), writer, finished, requestFiles);
         }
     }
 
     @Override
-    public long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis)
+    public long append(
+            SpanBatch batch,
+            int[] spans,
+            Supplier<RequestPart> part,
+            int maxAttributeBytes,
+            long nowMillis)
             throws IOException {
-        ByteBuffer body = SegmentRecord.pushedBody(batch, spans);
+        ByteBuffer body = SegmentRecord.pushedBody(batch, spans, part.get());
         int offset = body.arrayOffset() + body.position();
         return writer.append(
                 SegmentRecord.PUSHED,
@@ -63,6 +89,27 @@ final class OwnLog implements SegmentLog {
                 offset,
                 body.remaining(),
                 WalWriter.checksum(body.array(), offset, body.remaining()));
+    }
+
+    @Override
+    public void inColumns(Supplier<RequestPart> part, long arrivalMillis) {
+        requests.add(part.get(), arrivalMillis);
+    }
+
+    @Override
+    public long memoryBytes() {
+        return requests.memoryBytes();
+    }
+
+    @Override
+    public void completing(TenantId tenant) {
+        try {
+            // The list must not outlast the spans in a power cut.
+            sync();
+            requestFiles.write(tenant, blockId, requests);
+        } catch (IOException e) {
+            LOG.warn("Not listing the requests of block {}: {}", blockId, e.getMessage());
+        }
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.tempo.core.config.PeersConfig;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -132,7 +133,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     }
 
     @Override
-    public void begin(UUID id) throws IOException {
+    public void begin(UUID id, RecentRequests requests) throws IOException {
         boolean inBucket = options.log == PeersConfig.Log.BUCKET;
         if (current == null) {
             FileTrees.delete(options.scratch);
@@ -164,7 +165,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                                         options.keptAfterCopy, flushed, () -> mixedVersions),
                         metrics);
         try {
-            store.start();
+            store.start(requests);
         } catch (IOException | RuntimeException e) {
             store.abandon();
             throw e;
@@ -198,6 +199,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 local.start();
                 if (local.stop(Duration.ofMinutes(1))) {
                     FileTrees.delete(settings.walPath().resolve("blocks"));
+                    FileTrees.delete(settings.walPath().resolve(RequestFiles.FOLDER));
                     return;
                 }
             } finally {

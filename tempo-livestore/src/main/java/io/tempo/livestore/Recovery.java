@@ -32,6 +32,7 @@ final class Recovery {
     private final LocalBlocks blocks;
     private final LiveTenants tenants;
     private final FinishedLogs finishedLogs;
+    private final RequestFiles requestFiles;
     private final Replay replay;
 
     /** Files of the log that had no room in memory at start, oldest first. */
@@ -46,6 +47,9 @@ final class Recovery {
     /** The blocks and segments of the earlier process. Unchanged after {@link #begin}. */
     private final Set<UUID> inherited = new HashSet<>();
 
+    /** The local blocks that were unfinished or damaged. */
+    private final Set<UUID> lostBlocks = new HashSet<>();
+
     private int replayedFiles;
     private long replayedSpans;
 
@@ -53,17 +57,26 @@ final class Recovery {
      * @throws IOException naming the directory of the logs, if it cannot be read
      */
     Recovery(
-            LiveContext context, LocalBlocks blocks, LiveTenants tenants, FinishedLogs finishedLogs)
+            LiveContext context,
+            LocalBlocks blocks,
+            LiveTenants tenants,
+            FinishedLogs finishedLogs,
+            RequestFiles requestFiles)
             throws IOException {
+        this.requestFiles = requestFiles;
         this.context = context;
         this.blocks = blocks;
         this.tenants = tenants;
         this.finishedLogs = finishedLogs;
-        this.replay = Replay.open(context.settings().walPath(), context.metrics(), finishedLogs);
+        this.replay = Replay.open(context.settings().walPath(), context.metrics(), finishedLogs, requestFiles);
     }
 
-    /** Brings back the blocks, and as many segments as there is memory for. */
-    synchronized void begin() throws IOException {
+    /**
+     * Brings back the blocks, and as many segments as there is memory for.
+     *
+     * @param requests is told of the requests that are stored
+     */
+    synchronized void begin(RequestFiles.Listener requests) throws IOException {
         Set<UUID> finished = restoreBlocks();
         inherited.addAll(finished);
         for (Replay.LogFile log : replay.files()) {
@@ -74,12 +87,23 @@ final class Recovery {
                 finishedLogs.awaitReplay(log.blockId());
             }
         }
+        restoreRequests(requests);
         replayWaiting(tenant -> {});
         unreadyReason().ifPresent(reason -> LOG.warn("Not ready: {}", reason));
         for (Replay.LogFile log : replay.files()) {
             if (finished.contains(log.blockId())) {
                 finishedLogs.delete(tenants.get(log.tenant()), log.path(), log.carriedFrom());
             }
+        }
+    }
+
+    /** A log that is replayed may be damaged, so only its own records tell what it has. */
+    private void restoreRequests(RequestFiles.Listener requests) throws IOException {
+        waitingLogs.forEach(log -> lostBlocks.add(log.blockId()));
+        requestFiles.restore(lostBlocks::contains, requests);
+        lostBlocks.clear();
+        for (Replay.LogFile log : waitingLogs) {
+            Replay.readRequests(log, requests);
         }
     }
 
@@ -102,6 +126,8 @@ final class Recovery {
                             .toList()) {
                 if (restoreBlock(tenant, found, logged.contains(found.blockId()))) {
                     finished.add(found.blockId());
+                } else if (found.state() != LocalBlocks.State.LET_GO) {
+                    lostBlocks.add(found.blockId());
                 }
             }
             if (++done % TENANTS_PER_LOG_LINE == 0) {

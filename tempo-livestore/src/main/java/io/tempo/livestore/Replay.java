@@ -42,6 +42,7 @@ final class Replay {
 
     private final LiveStoreMetrics metrics;
     private final FinishedLogs finished;
+    private final RequestFiles requestFiles;
     private final List<LogFile> files = new ArrayList<>();
 
     /** Traces that other segments have taken over, by the segment that they were in. */
@@ -65,7 +66,8 @@ final class Replay {
         }
     }
 
-    private Replay(LiveStoreMetrics metrics, FinishedLogs finished) {
+    private Replay(LiveStoreMetrics metrics, FinishedLogs finished, RequestFiles requestFiles) {
+        this.requestFiles = requestFiles;
         this.metrics = metrics;
         this.finished = finished;
     }
@@ -75,9 +77,9 @@ final class Replay {
      *
      * @param finished deletes them when the segments are blocks
      */
-    static Replay open(Path directory, LiveStoreMetrics metrics, FinishedLogs finished)
+    static Replay open(Path directory, LiveStoreMetrics metrics, FinishedLogs finished, RequestFiles requestFiles)
             throws IOException {
-        Replay replay = new Replay(metrics, finished);
+        Replay replay = new Replay(metrics, finished, requestFiles);
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path path : entries) {
                 if (Files.isRegularFile(path)) {
@@ -143,7 +145,7 @@ final class Replay {
                 new Segment(
                         file.blockId(),
                         file.created(),
-                        OwnLog.replayed(file.blockId(), file.path(), finished));
+                        OwnLog.replayed(file.blockId(), file.path(), finished, requestFiles));
         segment.carriedFrom.addAll(file.carriedFrom());
         Set<TraceId> elsewhere = carriedOut.getOrDefault(file.blockId(), Set.of());
         try (WalReader reader = new WalReader(file.path(), file.name())) {
@@ -169,6 +171,22 @@ final class Replay {
             return;
         }
         append(segment, parsed, batch, elsewhere);
+        if (parsed instanceof SegmentRecord.Pushed pushed) {
+            SegmentRecord.part(pushed, record.body())
+                    .ifPresent(part -> segment.log.inColumns(() -> part, pushed.arrivalMillis()));
+        }
+    }
+
+    /** Reports the requests in a file, whose spans {@link #read} is going to bring back. */
+    static void readRequests(LogFile file, RequestFiles.Listener listener) throws IOException {
+        try (WalReader reader = new WalReader(file.path(), file.name())) {
+            for (WalRecord r = reader.next(t -> true); r != null; r = reader.next(t -> true)) {
+                if (SegmentRecord.parse(r.type(), r.details()) instanceof SegmentRecord.Pushed pushed) {
+                    SegmentRecord.part(pushed, r.body())
+                            .ifPresent(part -> listener.stored(file.tenant(), part, pushed.arrivalMillis()));
+                }
+            }
+        }
     }
 
     /**

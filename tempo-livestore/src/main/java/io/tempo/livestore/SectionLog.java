@@ -1,5 +1,6 @@
 package io.tempo.livestore;
 
+import io.tempo.core.ingest.RequestPart;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -7,6 +8,7 @@ import io.tempo.core.otlp.SpanBatch;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * A section of the span log, for one tenant. All segments that are begun while it is read share it.
@@ -47,7 +49,12 @@ record SectionLog(Section of, UUID storedBlock) implements SegmentLog, SegmentLo
     // ---- as the log of a segment ----
 
     @Override
-    public long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis) {
+    public long append(
+            SpanBatch batch,
+            int[] spans,
+            Supplier<RequestPart> part,
+            int maxAttributeBytes,
+            long nowMillis) {
         return 0;
     }
 }

@@ -142,7 +142,7 @@ final class Segment {
 
     /** Heap bytes held, about. */
     long memoryBytes() {
-        return FIXED_BYTES + builder.memoryBytes() + growing.memoryBytes();
+        return FIXED_BYTES + builder.memoryBytes() + growing.memoryBytes() + log.memoryBytes();
     }
 
     /** Whether it has so few spans that a block of them is mostly overhead. */

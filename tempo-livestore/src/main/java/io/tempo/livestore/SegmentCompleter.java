@@ -177,6 +177,7 @@ final class SegmentCompleter {
     private LocalBlock complete(LiveTenant tenant, Segment segment) throws IOException {
         LocalBlock block = null;
         if (!segment.isEmpty()) {
+            segment.log.completing(tenant.id());
             // Ingest comes first: the block then gets its index when the pressure has ended.
             boolean indexed = !isUnderPressure(tenant);
             Instant now = context.clock().instant();

@@ -1,6 +1,8 @@
 package io.tempo.livestore;
 
+import io.tempo.core.ingest.RequestPart;
 import io.tempo.core.ingest.kafka.Section;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 
 import java.io.IOException;
@@ -8,6 +10,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * The durable copy of a segment's spans until they are in a block: the segment's own write-ahead
@@ -46,11 +49,28 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog, Segmen
      * Appends spans of a request.
      *
      * @param spans their ordinals, ascending
+     * @param part the same spans in the request as it was received; only some logs need it
      * @return where they end, for {@link #sync(long)}
      * @throws IOException if they cannot be written; nothing was appended then
      */
-    long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis)
+    long append(
+            SpanBatch batch,
+            int[] spans,
+            Supplier<RequestPart> part,
+            int maxAttributeBytes,
+            long nowMillis)
             throws IOException;
+
+    /** Notes that appended spans are in the segment's columns too, and so will be in its block. */
+    default void inColumns(Supplier<RequestPart> part, long arrivalMillis) {}
+
+    /** Heap bytes that grow with the segment. */
+    default long memoryBytes() {
+        return 0;
+    }
+
+    /** Called before the segment is written as a block. */
+    default void completing(TenantId tenant) {}
 
     /** Returns when everything before a position is safe from a power cut. */
     default void sync(long position) throws IOException {}
@@ -74,7 +94,12 @@ sealed interface SegmentLog permits OwnLog, SectionLog, BucketSegmentLog, Segmen
     /** The sealed log of another incarnation, from which a takeover rebuilds a segment. */
     record Sealed(UUID storedBlock) implements SegmentLog {
         @Override
-        public long append(SpanBatch batch, int[] spans, int maxAttributeBytes, long nowMillis) {
+        public long append(
+                SpanBatch batch,
+                int[] spans,
+                Supplier<RequestPart> part,
+                int maxAttributeBytes,
+                long nowMillis) {
             throw new IllegalStateException("the log is sealed");
         }
     }

@@ -1,9 +1,19 @@
 package io.tempo.livestore;
 
+import com.google.common.primitives.Bytes;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.WireFormat;
+
+import io.tempo.core.ingest.RequestPart;
+import io.tempo.core.otlp.Fingerprint;
 import io.tempo.core.otlp.SpanBatch;
 
+import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -12,11 +22,16 @@ import java.util.UUID;
  * <p>Details of a {@link Pushed} record: time of arrival (i64, unix ms), limit of attribute bytes
  * (u32), number of spans left out (u32), each of them (u32). Of a {@link Carried} record: the
  * segment that its traces come from (16), the first and the last arrival there (2 × i64, unix ms).
+ *
+ * <p>A body that is not the request itself begins with the protobuf field {@value #PART_FIELD}, which
+ * holds its {@link RequestPart}. Earlier versions skip it as an unknown field.
  */
 sealed interface SegmentRecord {
 
     byte PUSHED = 1;
     byte CARRIED = 2;
+
+    int PART_FIELD = 2047;
 
     /**
      * A request.
@@ -36,11 +51,35 @@ sealed interface SegmentRecord {
         return ByteBuffer.allocate(16).putLong(arrivalMillis).putInt(maxAttributeBytes).array();
     }
 
-    /** Its body: a request with the spans of these ascending ordinals. */
-    static ByteBuffer pushedBody(SpanBatch batch, int[] spans) {
-        return spans.length == batch.spanCount()
-                ? ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes())
-                : ByteBuffer.wrap(batch.encode(spans));
+    /**
+     * Its body: a request with the spans of these ascending ordinals.
+     *
+     * @param batch the request of {@code part}, or a copy with marker spans
+     */
+    static ByteBuffer pushedBody(SpanBatch batch, int[] spans, RequestPart part) {
+        if (part.spans().isEmpty() && spans.length == batch.spanCount()) {
+            return ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes());
+        }
+        UnknownFieldSet.Field value =
+                UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.copyFrom(part.toBytes())).build();
+        UnknownFieldSet field = UnknownFieldSet.newBuilder().addField(PART_FIELD, value).build();
+        return ByteBuffer.wrap(Bytes.concat(field.toByteArray(), batch.encode(spans)));
+    }
+
+    /** Which spans of which request a {@link Pushed} record has; empty if that is not known. */
+    static Optional<RequestPart> part(Pushed record, byte[] body) {
+        if (record.refusedSpans().length > 0) {
+            return Optional.empty();
+        }
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(body);
+            return Optional.of(
+                    in.readTag() == (PART_FIELD << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)
+                            ? RequestPart.read(in.readByteBuffer())
+                            : RequestPart.whole(Fingerprint.of(body, 0, body.length)));
+        } catch (IOException | BufferUnderflowException e) {
+            return Optional.empty();
+        }
     }
 
     /** Reads a record; null if its type is unknown or its details are not what they should be. */

@@ -105,6 +105,12 @@ public final class LiveStoreKit implements AutoCloseable {
     }
 
     LiveStoreKit start() throws IOException {
+        create().store.start();
+        return this;
+    }
+
+    /** Makes a store that is not started yet. */
+    LiveStoreKit create() {
         registry = new SimpleMeterRegistry();
         store =
                 new LiveStore(
@@ -115,7 +121,6 @@ public final class LiveStoreKit implements AutoCloseable {
                         registry,
                         new LiveStore.Seams(walFiles, this::localObjects, usableDiskBytes, false),
                         new StoreMode.Alone());
-        store.start();
         return this;
     }
 

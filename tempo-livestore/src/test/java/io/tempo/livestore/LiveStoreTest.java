@@ -449,9 +449,6 @@ class LiveStoreTest {
                 .isEqualTo(1);
 
         assertThat(kit.push(trace(2, 300, 2)).refusals()).isEmpty();
-        PushResult tooMany = kit.push(trace(3, 400, 4));
-        assertThat(tooMany.refusals().getFirst().reason()).isEqualTo("live_traces_exceeded");
-        assertThat(tooMany.refusedSpans()).isEqualTo(4);
         assertThat(kit.recent()).as("with the marker of the large trace").hasSize(12 + 1);
         assertThat(
                         kit.counter(
@@ -464,8 +461,36 @@ class LiveStoreTest {
 
         kit.pass(Duration.ofSeconds(6));
         kit.pass(Duration.ofSeconds(6));
-        assertThat(kit.push(trace(3, 400, 4)).refusals()).as("others are idle").isEmpty();
         assertThat(kit.push(trace(1, 500, 4)).refusals()).as("forgotten by now").isEmpty();
+    }
+
+    @Test
+    void aBacklogWaitsForTheLimitOfLiveTracesAndLosesNothing() throws Exception {
+        kit.policy = new FixedPolicy(new TenantPolicy.Limits(0, 2, 0), DedicatedColumns.DEFAULTS);
+        kit.start();
+        byte[] first = trace(1, 1, 1);
+        byte[] large = Bytes.concat(trace(2, 10, 1), trace(3, 20, 1), trace(4, 30, 1));
+        byte[] continued = trace(1, 40, 1);
+        byte[] waiting = Bytes.concat(trace(1, 50, 1), trace(5, 60, 1));
+        kit.push(first);
+        assertThat(kit.push(large).refusals()).as("larger than the limit by itself").isEmpty();
+        kit.clock.advance(Duration.ofSeconds(2));
+        assertThat(kit.push(continued).refusals()).as("no new trace").isEmpty();
+
+        assertThatThrownBy(() -> kit.push(waiting))
+                .hasMessageContaining("max_traces_per_user")
+                .isInstanceOfSatisfying(
+                        IngestBackpressureException.class,
+                        e -> {
+                            assertThat(e.tenantLimit()).contains("live_traces_exceeded");
+                            assertThat(e.retryAfter()).hasSeconds(3);
+                        });
+        assertThat(kit.store.push(new TenantId("other"), LiveStoreKit.batch(waiting)).refusals()).isEmpty();
+        assertEachOnce(kit.recent(), keys(first, large, continued));
+
+        kit.clock.advance(Duration.ofSeconds(3));
+        assertThat(kit.push(waiting).refusals()).as("without a sweep").isEmpty();
+        assertEachOnce(kit.recent(), keys(first, large, continued, waiting));
     }
 
     @Test

@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 class RepeatedRequestsTest {
     private final AtomicLong nanos = new AtomicLong();
     private final RecentRequests requests =
-            new RecentRequests(10_000, nanos::get, new SimpleMeterRegistry());
+            new RecentRequests(10_000, nanos::get, new SimpleMeterRegistry().counter("repeated"));
     private final AtomicInteger stored = new AtomicInteger();
     private PushResult result = PushResult.ALL_STORED;
 

@@ -313,7 +313,7 @@ final class SimulatedPeers implements AutoCloseable {
                     new Peer(
                             new PeerBackend(objects, poller, lease, 1),
                             store,
-                            new RecentRequests(1 << 20, nanoTime, metrics),
+                            new RecentRequests(1 << 20, nanoTime, metrics.counter("repeated")),
                             this,
                             new PeerTimes(TIMEOUT, nanoTime),
                             () -> new UUID(random.nextLong(), random.nextLong()));

@@ -23,6 +23,7 @@ final class WriterBacklogTest {
 
     private static final Duration FOR_EVER = Duration.ofDays(1);
 
+    private final LiveMemory memory = new LiveMemory(64 << 20);
     private LiveTenant tenant;
 
     @BeforeEach
@@ -34,13 +35,18 @@ final class WriterBacklogTest {
                         kit.policy,
                         kit.clock,
                         new LiveStoreMetrics(new SimpleMeterRegistry()),
-                        new LiveMemory(64 << 20));
+                        memory);
         FinishedLogs finished = new FinishedLogs(WalFile::create);
         tenant =
                 new LiveTenant(
                         context,
                         TENANT,
-                        new OwnLog.Files(WalFile::create, directory, TENANT, finished));
+                        new OwnLog.Files(
+                                WalFile::create,
+                                directory,
+                                TENANT,
+                                finished,
+                                new RequestFiles(directory, kit.clock)));
     }
 
     @AfterEach
@@ -63,6 +69,8 @@ final class WriterBacklogTest {
     }
 
     private Thread request(Duration patience) {
+        // Other tenants leave little memory.
+        memory.add((52 << 20) - memory.used());
         return Thread.ofPlatform().daemon().start(() -> tenant.awaitWriters(patience));
     }
 
@@ -99,5 +107,13 @@ final class WriterBacklogTest {
     void aWriterThatHangsOnlyDelaysARequest() throws Exception {
         tenant.beginCompletion(fill(3));
         assertGoesOn(request(Duration.ofMillis(1)));
+    }
+
+    @Test
+    void noneWaitsWhileThereIsMemory() throws Exception {
+        tenant.beginCompletion(fill(3));
+        assertThat(tenant.isAheadOfWriters()).isTrue();
+
+        assertGoesOn(Thread.ofPlatform().daemon().start(() -> tenant.awaitWriters(FOR_EVER)));
     }
 }

@@ -52,12 +52,18 @@ final class AllInOne implements Composition {
                         shell.memory().bytes(MemoryShare.LIVE_COLUMNS));
         LiveStore.Backend backend = new LiveStore.Backend(store, blocks);
         long requestBytes = settings.memoryLimitBytes() / REQUESTS_ONE_IN;
-        RecentRequests requests = new RecentRequests(requestBytes, System::nanoTime, shell.metrics());
-        shell.memory().pool().count("recent_requests", () -> requestBytes);
+        RecentRequests stored =
+                new RecentRequests(requestBytes, System::nanoTime, RecentRequests.counter("live_store", shell.metrics()));
+        // Among peers, an instance stores other requests than it receives.
+        RecentRequests received =
+                peers
+                        ? new RecentRequests(requestBytes, System::nanoTime, RecentRequests.counter("distributor", shell.metrics()))
+                        : stored;
+        shell.memory().pool().count("recent_requests", () -> peers ? 2 * requestBytes : requestBytes);
         RecentParts recent =
                 peers
-                        ? new PeerParts(shell, settings, backend, poller, requests)
-                        : new SingleProcessParts(shell, settings, backend, requests);
+                        ? new PeerParts(shell, settings, backend, poller, stored, received)
+                        : new SingleProcessParts(shell, settings, backend, stored);
         scheduler = BackendParts.scheduler(shell, store, blocks, poller, recent.recentSpans());
         if (!peers) {
             shell.serving(
@@ -77,7 +83,7 @@ final class AllInOne implements Composition {
         shell.listen();
         scheduler.start();
         worker.start();
-        intake.start(recent.start(), recent::distributors);
+        intake.start(recent.start(), received, recent::distributors);
     }
 
     private boolean looksAfterBlocks() {

@@ -1,8 +1,11 @@
 package io.tempo.app.process;
 
+import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.RateStrategy;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.kafka.DistributorGroup;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
+
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.IntSupplier;
@@ -12,6 +15,9 @@ import java.util.function.IntSupplier;
  * written to.
  */
 final class DistributorProcess implements Composition {
+
+    /** Remembered requests may take this fraction (1/n) of the memory for request bodies, in addition. */
+    private static final int REQUESTS_ONE_IN = 4;
 
     private Intake intake;
 
@@ -23,7 +29,10 @@ final class DistributorProcess implements Composition {
         shell.page(shell.partitionPages().written(sink));
         intake = new Intake(shell);
         shell.listen();
-        intake.start(sink, distributors(shell));
+        long requestBytes = shell.memory().bytes(MemoryShare.REQUEST_BODIES) / REQUESTS_ONE_IN;
+        shell.memory().pool().count("recent_requests", () -> requestBytes);
+        Counter repeated = RecentRequests.counter("distributor", shell.metrics());
+        intake.start(sink, new RecentRequests(requestBytes, System::nanoTime, repeated), distributors(shell));
     }
 
     /** Distributors count each other only if they share rate limits. */

@@ -9,6 +9,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.auth.Identity;
 import io.tempo.core.config.DistributorConfig;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.server.Access;
@@ -71,10 +72,11 @@ final class Intake {
     /**
      * Starts to receive; call after {@link Shell#listen}.
      *
+     * @param requests recognizes retries, before they are forwarded or counted as usage
      * @param distributors how many share a global rate limit now
      * @throws IOException naming a port that is taken, or a key that is wrong
      */
-    void start(SpanSink sink, IntSupplier distributors) throws IOException {
+    void start(SpanSink sink, RecentRequests requests, IntSupplier distributors) throws IOException {
         DistributorConfig config = shell.config().distributor();
         MemoryAccount bodies = shell.memory().account(MemoryShare.REQUEST_BODIES);
         long memory = bodies.limit();
@@ -101,9 +103,8 @@ final class Intake {
                             shell.clock(),
                             shell.metrics());
         }
-        distributor =
-                new Distributor(
-                        costs.enabled() ? usage : forwarders,
+        SpanSink counted = costs.enabled() ? usage : forwarders;
+distributor = new Distributor((tenant, batch) -> requests.pushOnce(tenant, batch, counted),
                         tenant -> shell.tenants().ingestionLimits(tenant, distributors),
                         config,
                         shell.metrics());

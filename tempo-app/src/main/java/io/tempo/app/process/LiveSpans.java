@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -24,10 +25,10 @@ final class LiveSpans implements RecentSpans {
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
     private final LiveStore liveStore;
-    private final RecentRequests requests;
+    private final List<RecentRequests> requests;
     private long flushedAt;
 
-    LiveSpans(LiveStore liveStore, RecentRequests requests) {
+    LiveSpans(LiveStore liveStore, List<RecentRequests> requests) {
         this.requests = requests;
         this.liveStore = liveStore;
     }
@@ -60,7 +61,7 @@ final class LiveSpans implements RecentSpans {
     @Override
     public Optional<String> purge(TenantId tenant, Instant storedAt) throws IOException {
         // Spans that are sent again after their redaction are new.
-        requests.forget(tenant);
+        requests.forEach(recent -> recent.forget(tenant));
         return liveStore
                 .purge(tenant, storedAt)
                 .map(path -> "the live-store still has " + path + "; if it is damaged, delete it");

@@ -38,6 +38,7 @@ import io.tempo.querier.remote.SpreadScans;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
 
@@ -62,7 +63,7 @@ final class PeerParts implements RecentParts {
     private final PeerDirectory directory;
     private final PeerLiveStore store;
     private final PeerClient client;
-    private final RecentRequests requests;
+    private final List<RecentRequests> requests;
     private final Peer peer;
     private final PeerTasks tasks;
     private final SpanSink ownSpans;
@@ -73,10 +74,11 @@ final class PeerParts implements RecentParts {
             LiveStoreSettings settings,
             LiveStore.Backend backend,
             BlockListPoller poller,
-            RecentRequests requests)
+            RecentRequests stored,
+            RecentRequests received)
             throws IOException {
         this.shell = shell;
-        this.requests = requests;
+        this.requests = List.of(stored, received);
         Config config = shell.config();
         PeerTimes times = new PeerTimes(config.peers().heartbeatTimeout(), System::nanoTime);
         directory = shell.serving("peer-directory", PeerDirectory.open(settings.walPath()));
@@ -108,7 +110,7 @@ final class PeerParts implements RecentParts {
                 new Peer(
                         new PeerBackend(objects, poller, leaseWatch(objects), PARALLEL_READS),
                         store,
-                        requests,
+                        stored,
                         client,
                         times,
                         UUID::randomUUID);

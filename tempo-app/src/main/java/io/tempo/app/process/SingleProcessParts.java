@@ -12,6 +12,7 @@ import io.tempo.querier.frontend.RecentSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 
 /** The recent data of a process without peers: one live store, called directly. */
 final class SingleProcessParts implements RecentParts {
@@ -49,17 +50,17 @@ final class SingleProcessParts implements RecentParts {
                 "live-store", () -> stop(shell, settings.walPath()), liveStore::unreadyReason);
         shell.showProblem("live-store", liveStore::problem);
         sink = GeneratorPart.tap(shell, liveStore, "");
-        shell.onStart("recovering the live-store's folder", liveStore::start);
+        shell.onStart("recovering the live-store's folder", () -> liveStore.start(requests));
     }
 
     @Override
     public RecentSpans recentSpans() {
-        return new LiveSpans(liveStore, requests);
+        return new LiveSpans(liveStore, List.of(requests));
     }
 
     @Override
     public SpanSink start() {
-        return (tenant, batch) -> requests.pushOnce(tenant, batch, sink);
+        return sink;
     }
 
     @Override

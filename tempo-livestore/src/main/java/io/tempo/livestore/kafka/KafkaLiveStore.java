@@ -5,10 +5,12 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.tempo.core.config.Config;
+import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.LiveStoreStatus;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionLag;
 import io.tempo.core.ingest.kafka.ReadProgress;
+import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogReader;
@@ -82,6 +84,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private final MultiGauge unstoredGauge;
     private final UnreadableRecords unreadable;
     private final Counter unreadableBatches;
+    private final Counter repeatedRecords;
     private final Clock clock;
     private final Map<Integer, OwnedPartition> partitions = new ConcurrentHashMap<>();
     private final ExecutorService takers =
@@ -141,6 +144,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         this.unreadable =
                 new UnreadableRecords(
                         dropped(registry, "decoding_failed"), dropped(registry, "invalid_tenant"));
+        this.repeatedRecords = RepeatedRecords.counter(registry);
         this.unreadableBatches = dropped(registry, "unreadable_batch");
         this.thread = new SpanLogThread("live-store-poll", settings.kafka(), admin, new Work());
         this.upkeep =
@@ -161,6 +165,13 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
      * @throws IOException naming the directory of local blocks, if it cannot be used
      */
     public void start() throws IOException {
+        String instance = settings.member().instance();
+        if (!ConsumerGroups.isNumbered(instance)) {
+            LOG.warn(
+                    "Live-store {} reads all partitions by itself. To share them, give the live-stores of a"
+                            + " zone ids that differ only in a number, such as store-0 and store-1 (live_store.ring.instance_id)",
+                    instance);
+        }
         stores.start();
         thread.start();
         upkeep.start(settings.askInterval());
@@ -247,7 +258,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         public void run(SpanLogTopic topic) throws InterruptedException {
             watch.forgetFormerAddress();
             LogConsumer consumer =
-                    new LogConsumer(settings, stores, watch, unreadable, takers, clock, partitions);
+                    new LogConsumer(settings, stores, watch, unreadable, repeatedRecords, takers, clock, partitions);
             SpanLogReader mine =
                     new SpanLogReader(
                             settings.kafka(),

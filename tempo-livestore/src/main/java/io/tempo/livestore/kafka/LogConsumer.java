@@ -1,5 +1,6 @@
 package io.tempo.livestore.kafka;
 
+import io.micrometer.core.instrument.Counter;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.SpanLogListener;
 import io.tempo.core.ingest.kafka.SpanLogReader;
@@ -40,6 +41,7 @@ final class LogConsumer implements SpanLogListener {
     private final SectionStores stores;
     private final LogWatch watch;
     private final UnreadableRecords unreadable;
+    private final Counter repeatedRecords;
     private final Executor threads;
     private final Clock clock;
 
@@ -54,6 +56,7 @@ final class LogConsumer implements SpanLogListener {
             SectionStores stores,
             LogWatch watch,
             UnreadableRecords unreadable,
+            Counter repeatedRecords,
             Executor threads,
             Clock clock,
             Map<Integer, OwnedPartition> partitions) {
@@ -61,6 +64,7 @@ final class LogConsumer implements SpanLogListener {
         this.stores = stores;
         this.watch = watch;
         this.unreadable = unreadable;
+        this.repeatedRecords = repeatedRecords;
         this.threads = threads;
         this.clock = clock;
         this.partitions = partitions;
@@ -75,6 +79,7 @@ final class LogConsumer implements SpanLogListener {
                         stores.create(),
                         new HeldSections(settings.keep(), settings.afterBlocks()),
                         unreadable,
+                        repeatedRecords,
                         clock));
     }
 
@@ -176,6 +181,12 @@ final class LogConsumer implements SpanLogListener {
             return;
         }
         try {
+            if (!partition.hasLookedBack()) {
+                reader.lookBack(partition.log(), first, 0).ifPresent(partition::lookedBack);
+                if (!partition.hasLookedBack()) {
+                    return;
+                }
+            }
             partition.follow(
                     partition
                             .start()

@@ -1,7 +1,9 @@
 package io.tempo.livestore.kafka;
 
+import io.micrometer.core.instrument.Counter;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SpanLogDecoder;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.retry.Backoff;
@@ -32,6 +34,7 @@ final class OwnedPartition implements AutoCloseable {
     private final SectionStore store;
     private final HeldSections sections;
     private final UnreadableRecords unreadable;
+    private final Counter repeatedRecords;
     private final SpanLogDecoder decoder;
     private final Clock clock;
 
@@ -47,7 +50,9 @@ final class OwnedPartition implements AutoCloseable {
 
     // Of the thread that takes; set before it takes anything.
     private volatile SectionFollower follower;
+    private volatile RepeatedRecords repeats;
     private SectionFollower.Step step;
+    private boolean isRepeat;
     private long followedOffset = -1;
     private long refusedOffset = -1;
 
@@ -56,7 +61,9 @@ final class OwnedPartition implements AutoCloseable {
             SectionStore store,
             HeldSections sections,
             UnreadableRecords unreadable,
+            Counter repeatedRecords,
             Clock clock) {
+        this.repeatedRecords = repeatedRecords;
         this.log = log;
         this.store = store;
         this.sections = sections;
@@ -98,6 +105,15 @@ final class OwnedPartition implements AutoCloseable {
     /** The first record that was read, if it is not yet known who tells its section; or null. */
     ConsumerRecord<byte[], byte[]> unfollowed() {
         return follower == null ? log.peek() : null;
+    }
+
+    /** Whether the records before the first one are known, which {@link #follow} needs. */
+    boolean hasLookedBack() {
+        return repeats != null;
+    }
+
+    void lookedBack(RepeatedRecords earlier) {
+        repeats = earlier;
     }
 
     void follow(SectionFollower sectionFollower) {
@@ -180,7 +196,9 @@ final class OwnedPartition implements AutoCloseable {
             return true;
         }
         long arrival = Math.min(record.timestamp(), clock.millis());
-        if (!push(record, arrival)) {
+        if (isRepeat) {
+            repeatedRecords.increment();
+        } else if (!push(record, arrival)) {
             return false;
         }
         sections.add(arrival);
@@ -190,6 +208,7 @@ final class OwnedPartition implements AutoCloseable {
     private void follow(ConsumerRecord<byte[], byte[]> record) {
         step = follower.next(record.offset(), record.timestamp(), LogPartition.bytes(record));
         followedOffset = record.offset();
+        isRepeat = !repeats.add(record);
         if (step == SectionFollower.Step.BEGIN) {
             sections.begin(follower.section());
             store.begin(follower.section());

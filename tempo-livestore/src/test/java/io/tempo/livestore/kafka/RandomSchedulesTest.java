@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
@@ -37,6 +38,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -52,7 +54,7 @@ import java.util.logging.Logger;
 /**
  * Live-stores of one group in random schedules: between any two calls of one to Kafka the others
  * may read, crash, stop and come back, and partitions lose their leaders. In the end every
- * partition is with one of them, with each of its spans once.
+ * partition is with one of them, with each of its spans once, although clients retry requests.
  *
  * <p>A schedule follows from its seed. One that failed runs again with {@code -Dschedule.seed=N};
  * {@code -Dschedules=N} runs more of them.
@@ -61,6 +63,7 @@ class RandomSchedulesTest {
 
     private static final int SCHEDULES = Integer.getInteger("schedules", 30);
     private static final int PARTITIONS = 4;
+    private static final Duration RETRIED_WITHIN = Duration.ofSeconds(290);
 
     /** Failed calls are retried within ten seconds. */
     private static final Duration ENOUGH_CALM = Duration.ofMinutes(1);
@@ -128,6 +131,7 @@ class RandomSchedulesTest {
                     ConfigLoader.fromYaml(
                             """
                             ingest: {kafka: {address: %s, topic: log}}
+                            block_builder: {consume_cycle_duration: 10s}
                             live_store: {ring: {instance_id: %s}, wal: {path: %s}}
                             """
                                     .formatted(kafka.address(), name, folder.resolve(name)));
@@ -152,6 +156,7 @@ class RandomSchedulesTest {
                             stores,
                             watch,
                             new UnreadableRecords(registry.counter("a"), registry.counter("b")),
+                            registry.counter("repeated"),
                             Runnable::run,
                             kafka.clock(),
                             partitions);
@@ -240,11 +245,15 @@ class RandomSchedulesTest {
         }
     }
 
+    /** A request that may be retried. */
+    private record Sent(int partition, long trace, byte[] request, Instant at) {}
+
     private static final class Schedule {
         private final Random random;
         private final SimulatedKafka kafka = SimulatedKafka.stepped(START);
         private final List<Member> members = new ArrayList<>();
         private final List<Set<SpanKey>> written = new ArrayList<>();
+        private final List<Sent> sent = new ArrayList<>();
         private long nextSpan = 1;
         private boolean calm;
 
@@ -302,19 +311,33 @@ class RandomSchedulesTest {
 
         private void write(Producer<byte[], byte[]> producer) {
             for (int i = random.nextInt(6); i > 0; i--) {
-                int partition = random.nextInt(PARTITIONS);
-                long trace = random.nextInt(5);
                 Instant at = kafka.clock().instant().minusMillis(random.nextInt(3_000));
-                byte[] request = Requests.trace(trace, nextSpan, 2, at);
-                nextSpan += 2;
+                sent.removeIf(old -> old.at.isBefore(at.minus(RETRIED_WITHIN)));
+                if (sent.isEmpty() || random.nextInt(3) > 0) {
+                    long trace = random.nextInt(5);
+                    sent.add(
+                            new Sent(
+                                    random.nextInt(PARTITIONS),
+                                    trace,
+                                    Requests.trace(trace, nextSpan, 2, at),
+                                    at));
+                    nextSpan += 2;
+                } else {
+                    Collections.swap(sent, random.nextInt(sent.size()), sent.size() - 1);
+                }
+                int partition = sent.getLast().partition;
+                byte[] request = sent.getLast().request;
+                byte[] key = KafkaKit.TENANT.value().getBytes(StandardCharsets.UTF_8);
+                byte[] value = KafkaKit.value(sent.getLast().trace, request);
                 Future<RecordMetadata> _ =
                         producer.send(
                                 new ProducerRecord<>(
                                         "log",
                                         partition,
                                         at.toEpochMilli(),
-                                        KafkaKit.TENANT.value().getBytes(StandardCharsets.UTF_8),
-                                        KafkaKit.value(trace, request)),
+                                        key,
+                                        value,
+                                        List.of(RepeatedRecords.header(key, value))),
                                 (record, failure) -> {
                                     if (failure == null) { // without a leader for too long
                                         written.get(partition).addAll(LiveStoreKit.keys(request));

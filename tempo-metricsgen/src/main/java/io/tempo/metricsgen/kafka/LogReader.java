@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionLag;
+import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogDecoder;
 import io.tempo.core.ingest.kafka.SpanLogListener;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -46,6 +48,7 @@ public final class LogReader implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(LogReader.class);
 
     private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration POLL_DURING_LOOK_BACK = Duration.ofMillis(5);
     private static final Duration COMMIT_EVERY = Duration.ofSeconds(5);
     private static final Duration UPKEEP_EVERY = Duration.ofSeconds(10);
     private static final Duration END = Duration.ofSeconds(10);
@@ -61,11 +64,22 @@ public final class LogReader implements AutoCloseable {
     private final PartitionLag lag;
     private final CompletableFuture<String> failure = new CompletableFuture<>();
 
-    /** The assigned partitions, and whether their start offset is known. */
-    private final Map<LogPartition, Boolean> partitions = new ConcurrentHashMap<>();
+    private final Counter repeatedRecords;
+
+    private final Map<LogPartition, Reading> partitions = new ConcurrentHashMap<>();
 
     private volatile SpanLogReader reader;
     private Instant upkeep = Instant.EPOCH;
+
+    /** The state of an assigned partition, for the thread that polls. */
+    private static final class Reading {
+        /**
+         * Earlier spans are too old for metrics, and so are their retries; empty before the start.
+         */
+        OptionalLong oldestOffset = OptionalLong.empty();
+
+        Optional<RepeatedRecords> repeats = Optional.empty();
+    }
 
     /**
      * Checks the configuration, without connecting.
@@ -98,6 +112,7 @@ public final class LogReader implements AutoCloseable {
                                 dropped(registry, "invalid_tenant")),
                         settings.otlp());
         unreadableBatches = dropped(registry, "unreadable_batch");
+        repeatedRecords = RepeatedRecords.counter(registry);
         lag = new PartitionLag(settings.group(), registry);
         Gauge.builder("tempo_metrics_generator_assigned_partitions", partitions, Map::size)
                 .register(registry);
@@ -188,7 +203,7 @@ public final class LogReader implements AutoCloseable {
 
         @Override
         public void assigned(LogPartition partition) {
-            partitions.put(partition, false);
+            partitions.put(partition, new Reading());
         }
 
         @Override
@@ -200,13 +215,22 @@ public final class LogReader implements AutoCloseable {
 
     /** Polls once, for at most half a second. */
     private void step(SpanLogReader from) throws InterruptedException {
-        partitions.replaceAll((partition, found) -> found || findStart(from, partition));
+        partitions.forEach(
+                (partition, reading) -> {
+                    if (reading.oldestOffset.isEmpty()) {
+                        reading.oldestOffset = findStart(from, partition);
+                    }
+                });
         try {
-            from.poll(POLL);
+            // Records wait only for their look-back, which goes on between polls.
+            from.poll(
+                    partitions.keySet().stream().allMatch(LogPartition::isEmpty)
+                            ? POLL
+                            : POLL_DURING_LOOK_BACK);
         } catch (OffsetOutOfRangeException e) {
             from.beginAnew(e.partitions());
         }
-        partitions.keySet().forEach(this::take);
+        partitions.forEach((partition, reading) -> take(from, partition, reading));
         if (!clock.instant().isBefore(upkeep.plus(UPKEEP_EVERY))) {
             upkeep = clock.instant();
             from.lookForOwners(settings.group());
@@ -214,13 +238,18 @@ public final class LogReader implements AutoCloseable {
         }
     }
 
-    private boolean findStart(SpanLogReader from, LogPartition partition) {
+    /**
+     * Begins to read; returns the first offset that is recent enough, or empty if Kafka does not
+     * tell.
+     */
+    private OptionalLong findStart(SpanLogReader from, LogPartition partition) {
         if (!from.hasLeader(partition)) {
-            return false;
+            return OptionalLong.empty();
         }
         try {
             long oldest = clock.millis() - generator.longestSlack().toMillis();
-            long start = from.times().firstSince(partition.topicPartition(), oldest);
+            long oldestOffset = from.times().firstSince(partition.topicPartition(), oldest);
+            long start = oldestOffset;
             OffsetAndMetadata committed = from.committed(partition);
             if (committed != null
                     && committed.offset() > start
@@ -229,20 +258,34 @@ public final class LogReader implements AutoCloseable {
             }
             log.info("Reading {} from offset {}", partition.topicPartition(), start);
             from.read(partition, new OffsetAndMetadata(start));
-            return true;
+            return OptionalLong.of(oldestOffset);
         } catch (RetriableException e) {
             log.debug("Cannot find the start offset of {} yet", partition.topicPartition(), e);
-            return false;
+            return OptionalLong.empty();
         }
     }
 
-    private void take(LogPartition partition) {
+    private void take(SpanLogReader from, LogPartition partition, Reading reading) {
         ConsumerRecord<byte[], byte[]> record = partition.peek();
-        while (record != null) {
-            decoder.decode(record)
-                    .filter(decoded -> !decoded.content().skipMetricsGeneration())
-                    .ifPresent(
-                            decoded -> generator.add(decoded.tenant(), decoded.content().spans()));
+        if (record != null && reading.repeats.isEmpty() && from.hasLeader(partition)) {
+            try {
+                reading.repeats =
+                        from.lookBack(partition, record, reading.oldestOffset.orElseThrow());
+            } catch (RetriableException e) {
+                log.debug(
+                        "Cannot read the earlier records of {} yet", partition.topicPartition(), e);
+            }
+        }
+        while (record != null && reading.repeats.isPresent()) {
+            if (reading.repeats.get().add(record)) {
+                decoder.decode(record)
+                        .filter(decoded -> !decoded.content().skipMetricsGeneration())
+                        .ifPresent(
+                                decoded ->
+                                        generator.add(decoded.tenant(), decoded.content().spans()));
+            } else {
+                repeatedRecords.increment();
+            }
             partition.take();
             record = partition.peek();
         }

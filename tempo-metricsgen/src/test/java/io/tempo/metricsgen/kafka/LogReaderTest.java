@@ -4,10 +4,12 @@ import static io.opentelemetry.proto.trace.v1.Span.SpanKind.SPAN_KIND_SERVER;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
+import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
@@ -147,6 +149,28 @@ class LogReaderTest {
         send(20);
         try (Reading again = new Reading("a", "")) {
             Eventually.until("what has come meanwhile is read", () -> again.calls() == 20);
+        }
+    }
+
+    @Test
+    void aRetryCountsOnceAlsoForTheNextOwnerOfThePartition() throws Exception {
+        SentSpans retried = new SentSpans().at(kafka.clock().millis()).service("shop");
+        for (int trace = 1; trace <= 50; trace++) {
+            retried.trace(1_000L + trace).span(SPAN_KIND_SERVER, 1, 0, "GET /", 1);
+        }
+        String patient = "metrics_ingestion_time_range_slack: 1h";
+        for (int expected : List.of(50 + 40, 40)) {
+            sink.push(TENANT, retried.batch());
+            sink.push(TENANT, retried.batch());
+            send(40);
+            try (Reading reading = new Reading("a", patient)) {
+                Counter skipped = RepeatedRecords.counter(reading.meters);
+                int repeats = expected == 40 ? 8 : 4;
+                Eventually.until(
+                        "the copies in all partitions are skipped",
+                        () -> skipped.count() == repeats);
+                Eventually.until("the rest is counted", () -> reading.calls() == expected);
+            }
         }
     }
 

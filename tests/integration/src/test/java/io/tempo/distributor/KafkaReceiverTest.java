@@ -24,10 +24,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The Kafka receiver in front of a real broker. */
 @ResourceLock(SharedBroker.LOCK)
@@ -170,6 +172,35 @@ class KafkaReceiverTest {
         }
     }
 
+    @Test
+    void aBacklogBeyondTheMemoryBlocksNoTenantOfItsPartitionAndIsStoredOnceAfterARestart()
+            throws Exception {
+        String topic = "backlog";
+        List<ProducerRecord<byte[], byte[]>> records = new ArrayList<>();
+        for (int i = 0; i < 60; i++) {
+            records.add(record(topic, 0, "bank", 10_000));
+            records.add(record(topic, 0, "shop", 1));
+        }
+        try (Admin admin = broker.admin()) {
+            try (TestReceivers receivers = startWith(admin, topic)) {
+                receivers.sink.throttled = Set.of(new TenantId("bank"));
+                send(records);
+                Eventually.until(
+                        "the other tenant is stored",
+                        () -> spansByTenant(receivers).equals(Map.of("shop", 60)));
+                assertThat(receivers.count("tempo_discarded_spans_total")).isZero();
+            }
+            assertThat(committed(admin, topic)).containsEntry("backlog-0", 0L);
+
+            try (TestReceivers receivers = start(topic, "topic: " + topic)) {
+                Eventually.until(
+                        "all is committed",
+                        () -> committed(admin, topic).get("backlog-0") == records.size());
+                assertThat(spansByTenant(receivers)).isEqualTo(Map.of("bank", 600_000));
+            }
+        }
+    }
+
     private TestReceivers startWith(Admin admin, String topic) throws Exception {
         create(admin, 2, topic);
         return start(topic, "topic: " + topic);
@@ -223,9 +254,7 @@ class KafkaReceiverTest {
 
                 receivers.sink.full = true;
                 send(Requests.of(3).toByteArray());
-                Eventually.until(
-                        "it is retried",
-                        () -> receivers.count("tempo_receiver_refused_spans") >= 6);
+                Eventually.until("it is retried", () -> receivers.sink.refusals.get() >= 2);
             }
             assertThat(committed(admin)).isEqualTo(4);
             try (TestReceivers receivers = start(tls)) {

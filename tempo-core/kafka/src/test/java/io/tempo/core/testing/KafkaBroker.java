@@ -45,6 +45,8 @@ public final class KafkaBroker implements KafkaServer {
     private final BrokerClasses classes;
     private final int port;
     private final int saslPort;
+    private final int misadvertisedPort = FixedPorts.next();
+    private final int closedPort = FixedPorts.next();
     private final Optional<Tls> tls;
     private final Thread hook;
     private Process process;
@@ -141,6 +143,16 @@ public final class KafkaBroker implements KafkaServer {
     /** Where clients begin that log in with SASL PLAIN or OAUTHBEARER. */
     public String saslAddress() {
         return "127.0.0.1:" + saslPort;
+    }
+
+    /** Where the broker answers, but advertises {@link #closedAddress} as its own. */
+    public String misadvertisedAddress() {
+        return "127.0.0.1:" + misadvertisedPort;
+    }
+
+    /** An address at which nothing listens. */
+    public String closedAddress() {
+        return "127.0.0.1:" + closedPort;
     }
 
     /** A rule by which {@link #SASL_USER} may not describe a consumer group. */
@@ -388,6 +400,10 @@ public final class KafkaBroker implements KafkaServer {
         if (tls.isPresent()) {
             addTls(server, tls.get());
         }
+        String reachable = server.getProperty("listeners");
+        server.put("listeners", reachable + ",WRONG://" + misadvertisedAddress());
+        server.put("advertised.listeners", reachable + ",WRONG://" + closedAddress());
+        server.merge("listener.security.protocol.map", ",WRONG:PLAINTEXT", (a, b) -> a + "" + b);
         try (var out = Files.newBufferedWriter(directory.resolve("server.properties"))) {
             server.store(out, null);
         }

@@ -49,6 +49,9 @@ public final class SpanBatch {
     private final int[] rejected = new int[REASONS.length];
     private final String[] rejectionExample = new String[REASONS.length];
 
+    /** Null until it is asked for. */
+    private volatile Fingerprint fingerprint;
+
     SpanBatch(byte[] body, int requestOffset, int wireBytes) {
         this.body = body;
         this.requestOffset = requestOffset;
@@ -77,6 +80,14 @@ public final class SpanBatch {
      */
     public int wireBytes() {
         return wireBytes;
+    }
+
+    /** Identifies the bytes of the request. The first call hashes them. */
+    public Fingerprint fingerprint() {
+        if (fingerprint == null) {
+            fingerprint = Fingerprint.of(body, requestOffset, wireBytes);
+        }
+        return fingerprint;
     }
 
     /** Spans that are right. */
@@ -179,6 +190,15 @@ public final class SpanBatch {
             out.end(resourceSpans);
         }
         return out.toByteArray();
+    }
+
+    /** The spans of these ascending numbers, as the batch of a request of their own. */
+    public SpanBatch select(int[] spans) {
+        try {
+            return OtlpScanner.scan(encode(spans));
+        } catch (OtlpException e) {
+            throw new IllegalStateException("a part of a valid request is invalid", e);
+        }
     }
 
     /** Spans that were left out. */

@@ -164,7 +164,7 @@ public final class Peer {
     }
 
     private void become(Member next) throws IOException {
-        store.begin(next.id());
+        store.begin(next.id(), requests);
         membership.become(next);
         lastHeartbeatNanos = times.now();
         self = next;

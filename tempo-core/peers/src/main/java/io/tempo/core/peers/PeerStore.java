@@ -1,5 +1,7 @@
 package io.tempo.core.peers;
 
+import io.tempo.core.ingest.RecentRequests;
+
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
@@ -11,8 +13,10 @@ public interface PeerStore {
     /**
      * Starts an incarnation: the first one, or the next after this instance was {@linkplain
      * #isFenced fenced}. The spans of a fenced incarnation are dropped; its log has them.
+     *
+     * @param requests learns which requests a log on the local disk has kept
      */
-    void begin(UUID incarnation) throws IOException;
+    void begin(UUID incarnation, RecentRequests requests) throws IOException;
 
     /** Whether this incarnation is known to be taken over, so that it can store nothing more. */
     boolean isFenced();

@@ -188,7 +188,11 @@ public final class TraceRouter implements SpanSink {
             switch (outcome) {
                 case PushOutcome.Stored(PushResult result) -> stored(part, result);
                 case PushOutcome.Refused(var reason) -> {
-                    if (failure == null && part.tried.cardinality() < members.size()) {
+                    // A retry returns to the owner, which would store the spans a second time. So a
+                    // limit that clears within seconds is no reason to go elsewhere.
+                    if (failure == null
+                            && reason.tenantLimit().isEmpty()
+                            && part.tried.cardinality() < members.size()) {
                         split(part.number, part.tried);
                     } else {
                         fail(reason);
@@ -220,10 +224,8 @@ public final class TraceRouter implements SpanSink {
         }
 
         private void stored(Part part, PushResult result) {
-            for (PushResult.Refusal r : result.refusals()) {
-                // Its indexes would be those of a part, not of the request.
-                var counted = new PushResult.Refusal(r.reason(), r.spans(), r.message());
-                refusals.merge(r.reason(), counted, Request::sum);
+            for (PushResult.Refusal r : result.withoutIndexes().refusals()) {
+                refusals.merge(r.reason(), r, Request::sum);
             }
             forwarded.increment(part.member == self ? 0 : part.spans);
         }

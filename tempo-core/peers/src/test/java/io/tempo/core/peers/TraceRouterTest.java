@@ -74,7 +74,7 @@ class TraceRouterTest {
                 new Peer(
                         neighbours.backend,
                         log,
-                        new RecentRequests(1 << 20, () -> 0, metrics),
+                        new RecentRequests(1 << 20, () -> 0, metrics.counter("repeated")),
                         neighbours,
                         new PeerTimes(Duration.ofSeconds(45), () -> 0),
                         neighbours::nextId);
@@ -101,6 +101,16 @@ class TraceRouterTest {
         failures.put("a", new PushOutcome.Refused(full));
         push();
         assertEachTraceIsWholeOnOneOf("self", "b");
+    }
+
+    @Test
+    void theTracesOfAnOwnerAtATenantsLimitWaitForIt() throws Exception {
+        failures.put(
+                "a",
+                new PushOutcome.Refused(
+                        IngestBackpressureException.ofTenantLimit("limit", "many", Duration.ZERO)));
+
+        assertThatTheClientMustRetry();
     }
 
     @Test
@@ -201,7 +211,7 @@ class TraceRouterTest {
         }
 
         @Override
-        public void begin(UUID incarnation) {}
+        public void begin(UUID incarnation, RecentRequests requests) {}
 
         @Override
         public boolean isFenced() {

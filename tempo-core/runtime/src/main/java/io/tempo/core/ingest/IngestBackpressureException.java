@@ -1,6 +1,7 @@
 package io.tempo.core.ingest;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Nothing was stored because memory, disk or the log cannot take more now; the same batch may be
@@ -13,23 +14,41 @@ public final class IngestBackpressureException extends Exception {
     private final transient Duration retryAfter;
     private final boolean mayBeStored;
 
+    /** Null unless a limit of the tenant is the cause. */
+    private final String tenantLimit;
+
     /**
      * @param message what is full, and how full
      * @param retryAfter when another try is worth it
      */
     public IngestBackpressureException(String message, Duration retryAfter) {
-        this(message, retryAfter, false);
+        this(message, retryAfter, false, null);
     }
 
-    private IngestBackpressureException(String message, Duration retryAfter, boolean mayBeStored) {
+    private IngestBackpressureException(String message, Duration retryAfter, boolean mayBeStored, String tenantLimit) {
         super(message, null, false, false);
         this.retryAfter = retryAfter;
         this.mayBeStored = mayBeStored;
+        this.tenantLimit = tenantLimit;
+    }
+
+    /**
+     * The refusal of a tenant that has reached one of its own limits.
+     *
+     * @param reason the label {@code reason} of {@code tempo_discarded_spans_total}
+     */
+    public static IngestBackpressureException ofTenantLimit(String reason, String message, Duration retryAfter) {
+        return new IngestBackpressureException(message, retryAfter, false, reason);
+    }
+
+    /** The reason given to {@link #ofTenantLimit}; empty if the server itself lacks capacity. */
+    public Optional<String> tenantLimit() {
+        return Optional.ofNullable(tenantLimit);
     }
 
     /** The same failure, after which some or all spans of the batch may be stored. */
     public IngestBackpressureException asUncertain() {
-        return new IngestBackpressureException(getMessage(), retryAfter, true);
+        return new IngestBackpressureException(getMessage(), retryAfter, true, tenantLimit);
     }
 
     /** Whether spans may be stored after all, so that only the client should send them again. */

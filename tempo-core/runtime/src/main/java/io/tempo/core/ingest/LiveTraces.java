@@ -5,7 +5,7 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TruncationMarks;
 
 import java.security.SecureRandom;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -28,22 +28,21 @@ public final class LiveTraces {
 
     private static final int MIN_ENTRIES = 8;
 
+    /** At the limit of live traces, they are checked for idleness at most this often. */
+    private static final long CHECK_INTERVAL_MILLIS = 100;
+
     /** What is admitted of a request; valid until the next. */
     public static final class Admission {
         /** Spans that are not admitted, ascending; the first {@link #refused} count. */
         public int[] refusedSpans = new int[0];
 
         public int refused;
-        public int traceTooLarge;
-        public int liveTracesExceeded;
+        
 
         /** A span that was refused because its trace is too large. */
         public int tooLargeExample;
 
-        /** The refused spans, by reason. */
         private final BitSet tooLarge = new BitSet();
-
-        private final BitSet exceeded = new BitSet();
 
         /** For each trace that this request takes over the limit, the span that does it. */
         private int[] crossing = new int[0];
@@ -76,44 +75,28 @@ public final class LiveTraces {
 
         void clear() {
             refused = 0;
-            traceTooLarge = 0;
-            liveTracesExceeded = 0;
             crossings = 0;
             tooLarge.clear();
-            exceeded.clear();
         }
 
-        /** The same for people, with an example of each reason. */
-        public PushResult result(TenantId tenant, long maxBytes, int maxLive, SpanBatch batch) {
+        /** The refusal for the client, with an example. */
+        public PushResult result(TenantId tenant, long maxBytes, SpanBatch batch) {
             if (refused == 0) {
                 return PushResult.ALL_STORED;
             }
-            List<PushResult.Refusal> refusals = new ArrayList<>(2);
-            if (traceTooLarge > 0) {
-                refusals.add(
-                        new PushResult.Refusal(
-                                "trace_too_large",
-                                traceTooLarge,
-                                "trace %s of tenant %s has more than %,d bytes (max_bytes_per_trace)"
-                                        .formatted(
-                                                batch.traceId(tooLargeExample), tenant, maxBytes),
-                                (BitSet) tooLarge.clone()));
-            }
-            if (liveTracesExceeded > 0) {
-                refusals.add(
-                        new PushResult.Refusal(
-                                "live_traces_exceeded",
-                                liveTracesExceeded,
-                                "tenant %s already has %,d live traces (max_traces_per_user)"
-                                        .formatted(tenant, maxLive),
-                                (BitSet) exceeded.clone()));
-            }
-            return new PushResult(refusals);
+            String message =
+                    "trace %s of tenant %s has more than %,d bytes (max_bytes_per_trace)"
+                            .formatted(batch.traceId(tooLargeExample), tenant, maxBytes);
+            return new PushResult(
+                    List.of(new PushResult.Refusal("trace_too_large", refused, message, (BitSet) tooLarge.clone())));
         }
     }
 
     private int count;
     private int live;
+
+    /** No trace stops being live before this, as far as {@link #untilRoom} has looked. */
+    private long nextEndMillis;
     private long[] idHigh = new long[MIN_ENTRIES];
     private long[] idLow = new long[MIN_ENTRIES];
     private long[] bytes = new long[MIN_ENTRIES];
@@ -123,7 +106,7 @@ public final class LiveTraces {
     private boolean[] isLive = new boolean[MIN_ENTRIES];
     private int[] table = new int[MIN_ENTRIES * 4];
 
-    /** Entry of each span of the request being admitted; -1 for none. */
+    /** Entry of each span of the request being admitted. */
     private int[] entryOfSpan = new int[MIN_ENTRIES];
 
     /** Spans of the request being admitted, without the markers that may follow them. */
@@ -148,12 +131,61 @@ public final class LiveTraces {
     }
 
     /**
-     * Counts the spans of a request, and says which are over a limit.
+     * How long a request has to wait for the limit of live traces; zero if it may be stored now. It
+     * waits only if the limit is reached and it has a new trace. So the last request may exceed the
+     * limit, and a large one is not starved by small ones.
+     *
+     * @param maxLive live traces; 0 for no limit
+     * @param idleMillis as for {@link #sweep}
+     * @param liveMillis as for {@link #sweep}
+     */
+    public Duration untilRoom(SpanBatch batch, long nowMillis, int maxLive, long idleMillis, long liveMillis) {
+        if (maxLive > 0 && live >= maxLive && nowMillis >= nextEndMillis) {
+            endIdleTraces(nowMillis, idleMillis, liveMillis);
+        }
+        return maxLive <= 0 || live < maxLive || areAllLive(batch)
+                ? Duration.ZERO
+                : Duration.ofMillis(nextEndMillis - nowMillis);
+    }
+
+    /** Makes room without waiting for the next sweep. */
+    private void endIdleTraces(long nowMillis, long idleMillis, long liveMillis) {
+        long soonest = liveMillis;
+        for (int e = 0; e < count; e++) {
+            if (isLive[e]) {
+                long left = millisLeft(e, nowMillis, idleMillis, liveMillis);
+                if (left > 0) {
+                    soonest = Math.min(soonest, left);
+                } else {
+                    isLive[e] = false;
+                    live--;
+                }
+            }
+        }
+        nextEndMillis = nowMillis + Math.max(CHECK_INTERVAL_MILLIS, Math.min(soonest, idleMillis));
+    }
+
+    /** How long a live trace stays live if it gets no more spans. */
+    private long millisLeft(int entry, long nowMillis, long idleMillis, long liveMillis) {
+        return Math.min(idleMillis - (nowMillis - lastMillis[entry]), liveMillis - (nowMillis - firstMillis[entry]));
+    }
+
+    private boolean areAllLive(SpanBatch batch) {
+        for (int s = 0; s < batch.spanCount(); s++) {
+            int entry = find(batch.traceIdHigh(s), batch.traceIdLow(s));
+            if (entry < 0 || !isLive[entry]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Counts the spans of a request, and says which belong to traces that are too large.
      *
      * @param maxBytes of a trace; 0 for no limit
-     * @param maxLive live traces; 0 for no limit
      */
-    public Admission admit(SpanBatch batch, long nowMillis, long maxBytes, int maxLive) {
+    public Admission admit(SpanBatch batch, long nowMillis, long maxBytes) {
         admission.clear();
         int n = batch.spanCount();
         admittedSpans = n;
@@ -170,19 +202,15 @@ public final class LiveTraces {
             if (s == 0 || h != high || l != low) {
                 high = h;
                 low = l;
-                entry = findOrAdd(h, l, nowMillis, maxLive);
+                entry = findOrAdd(h, l, nowMillis);
             }
             entryOfSpan[s] = entry;
-            if (entry < 0) {
+            bytes[entry] += batch.spanLength(s);
+            lastMillis[entry] = nowMillis;
+            if (maxBytes > 0 && bytes[entry] > maxBytes) {
                 anyOver = true;
-            } else {
-                bytes[entry] += batch.spanLength(s);
-                lastMillis[entry] = nowMillis;
-                if (maxBytes > 0 && bytes[entry] > maxBytes) {
-                    anyOver = true;
-                    if (bytes[entry] - batch.spanLength(s) <= maxBytes) {
-                        admission.cross(s);
-                    }
+                if (bytes[entry] - batch.spanLength(s) <= maxBytes) {
+                    admission.cross(s);
                 }
             }
         }
@@ -194,13 +222,8 @@ public final class LiveTraces {
 
     private void refuse(int n, long maxBytes) {
         for (int s = 0; s < n; s++) {
-            int entry = entryOfSpan[s];
-            if (entry < 0) {
-                admission.liveTracesExceeded++;
-                admission.exceeded.set(s);
-                admission.refuse(s);
-            } else if (maxBytes > 0 && bytes[entry] > maxBytes) {
-                if (admission.traceTooLarge++ == 0) {
+            if (bytes[entryOfSpan[s]] > maxBytes) {
+                if (admission.refused == 0) {
                     admission.tooLargeExample = s;
                 }
                 admission.tooLarge.set(s);
@@ -212,9 +235,7 @@ public final class LiveTraces {
     /** Takes back what {@link #admit} counted last, because nothing of the request was stored. */
     public void undo(SpanBatch batch) {
         for (int s = 0; s < admittedSpans; s++) {
-            if (entryOfSpan[s] >= 0) {
-                bytes[entryOfSpan[s]] -= batch.spanLength(s);
-            }
+            bytes[entryOfSpan[s]] -= batch.spanLength(s);
         }
     }
 
@@ -233,6 +254,7 @@ public final class LiveTraces {
     public void sweep(long nowMillis, long idleMillis, long liveMillis, long largeBytes) {
         int kept = 0;
         live = 0;
+        nextEndMillis = 0;
         for (int e = 0; e < count; e++) {
             boolean idle = nowMillis - lastMillis[e] >= idleMillis;
             if (idle && !isLive[e] && bytes[e] < largeBytes) {
@@ -243,7 +265,7 @@ public final class LiveTraces {
             bytes[kept] = bytes[e];
             firstMillis[kept] = firstMillis[e];
             lastMillis[kept] = lastMillis[e];
-            isLive[kept] = isLive[e] && !idle && nowMillis - firstMillis[e] < liveMillis;
+            isLive[kept] = isLive[e] && millisLeft(e, nowMillis, idleMillis, liveMillis) > 0;
             live += isLive[kept] ? 1 : 0;
             kept++;
         }
@@ -270,14 +292,11 @@ public final class LiveTraces {
         }
     }
 
-    private int findOrAdd(long high, long low, long nowMillis, int maxLive) {
+    private int findOrAdd(long high, long low, long nowMillis) {
         int entry = find(high, low);
         boolean known = entry >= 0;
         if (known && isLive[entry]) {
             return entry;
-        }
-        if (maxLive > 0 && live >= maxLive) {
-            return -1;
         }
         if (!known) {
             entry = add(high, low);

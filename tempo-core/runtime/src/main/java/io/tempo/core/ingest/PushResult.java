@@ -26,6 +26,11 @@ public record PushResult(List<Refusal> refusals) {
         return sum;
     }
 
+    /** The same for a caller who knows the spans by other indexes, as those of a larger request. */
+    public PushResult withoutIndexes() {
+        return new PushResult(refusals.stream().map(r -> new Refusal(r.reason, r.spans, r.message)).toList());
+    }
+
     /**
      * Spans that a limit kept out.
      *

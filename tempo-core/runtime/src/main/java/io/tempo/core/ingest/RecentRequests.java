@@ -3,67 +3,92 @@ package io.tempo.core.ingest;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.Fingerprint;
 import io.tempo.core.otlp.SpanBatch;
 
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
-import java.util.zip.CRC32;
-import java.util.zip.CRC32C;
-import java.util.zip.Checksum;
 
 /**
  * Stores a request only once if a client repeats it, as after a timeout or a retryable error. A
  * repetition has the same tenant and bytes, and gets the answer of the first attempt. Requests are
  * remembered for five minutes; when the memory is full, the oldest are forgotten earlier.
  *
- * <p>Cost: two passes of hardware checksums over each request. Thread-safe.
+ * <p>After a restart, a live-store {@linkplain #restore restores} the requests that it has. If a
+ * crash has left only a part of one, a retry stores the rest.
+ *
+ * <p>Cost: one hash of each request. Thread-safe.
  */
 public final class RecentRequests {
-    private static final Duration REMEMBERED = Duration.ofMinutes(5);
+    /** How long after a request its retry is recognized. */
+    public static final Duration REMEMBERED = Duration.ofMinutes(5);
 
     /** Heap bytes of an entry, about. */
-    private static final int ENTRY_BYTES = 200;
+    private static final int ENTRY_BYTES = 240;
 
     private final long maxEntries;
     private final LongSupplier nanoTime;
     private final Counter repeated;
 
     /** Oldest first. Guarded by this. */
-    private final SequencedMap<Fingerprint, Attempt> attempts = new LinkedHashMap<>();
+    private final SequencedMap<Key, Attempt> attempts = new LinkedHashMap<>();
 
-    /** Different requests collide only if 64 bits of checksums, size and first trace all agree. */
-    private record Fingerprint(TenantId tenant, int bytes, long firstTrace, long checksums) {
-        static Fingerprint of(TenantId tenant, SpanBatch batch) {
-            long checksums = checksum(new CRC32C(), batch) << 32 | checksum(new CRC32(), batch);
-            return new Fingerprint(tenant, batch.wireBytes(), batch.traceIdLow(0), checksums);
-        }
+    private record Key(TenantId tenant, Fingerprint request) {}
 
-        private static long checksum(Checksum checksum, SpanBatch batch) {
-            checksum.update(batch.body(), batch.requestOffset(), batch.wireBytes());
-            return checksum.getValue();
-        }
-    }
-
-    /** The result is empty if nothing was stored. */
-    private record Attempt(long beganNanos, CompletableFuture<Optional<PushResult>> result) {}
+    /**
+     * The first attempt to store a request.
+     *
+     * @param result empty if nothing was stored
+     * @param part the spans that the result is about
+     */
+    private record Attempt(
+            long beganNanos, CompletableFuture<Optional<PushResult>> result, RequestPart part) {}
 
     /**
      * An empty memory of requests.
      *
      * @param nanoTime as {@link System#nanoTime}
+     * @param repeated counts the requests that are not stored again
      */
-    public RecentRequests(long memoryBytes, LongSupplier nanoTime, MeterRegistry metrics) {
+    public RecentRequests(long memoryBytes, LongSupplier nanoTime, Counter repeated) {
         this.maxEntries = Math.max(1, memoryBytes / ENTRY_BYTES);
         this.nanoTime = nanoTime;
-        this.repeated =
-                Counter.builder("tempo_live_store_repeated_requests_total")
-                        .description(
-                                "Repeated requests that were acknowledged but not stored again")
-                        .register(metrics);
+        this.repeated = repeated;
+    }
+
+    /**
+     * The counter of repeated requests.
+     *
+     * @param component {@code live_store} or {@code distributor}
+     */
+    public static Counter counter(String component, MeterRegistry metrics) {
+        return Counter.builder("tempo_" + component + "_repeated_requests_total")
+                .description("Repeated requests that were acknowledged but not stored again")
+                .register(metrics);
+    }
+
+    /**
+     * Remembers spans that an earlier process has stored. Call it before the first push, with older
+     * requests first.
+     *
+     * @param age of the request; negative if the clock was set back
+     */
+    public synchronized void restore(TenantId tenant, RequestPart part, Duration age) {
+        if (age.compareTo(REMEMBERED) > 0 || part.spans().filter(BitSet::isEmpty).isPresent()) {
+            return;
+        }
+        Key key = new Key(tenant, part.request());
+        long began = nanoTime.getAsLong() - (age.isNegative() ? 0 : age.toNanos());
+        var stored = CompletableFuture.completedFuture(Optional.of(PushResult.ALL_STORED));
+        Attempt other = add(key, new Attempt(began, stored, part));
+        if (other != null) {
+            attempts.put(key, new Attempt(other.beganNanos, stored, part.union(other.part)));
+        }
     }
 
     /** Pushes a request to a sink, unless an earlier attempt has stored it or is about to. */
@@ -72,11 +97,20 @@ public final class RecentRequests {
         if (batch.spanCount() == 0) {
             return sink.push(tenant, batch);
         }
-        Fingerprint fingerprint = Fingerprint.of(tenant, batch);
-        Attempt own = new Attempt(nanoTime.getAsLong(), new CompletableFuture<>());
-        for (Attempt first = add(fingerprint, own); first != null; first = add(fingerprint, own)) {
+        Key key = new Key(tenant, batch.fingerprint());
+        Attempt own =
+                new Attempt(
+                        nanoTime.getAsLong(),
+                        new CompletableFuture<>(),
+                        RequestPart.whole(key.request));
+        for (Attempt first = add(key, own); first != null; first = add(key, own)) {
             Optional<PushResult> result = first.result.join();
             if (result.isPresent()) {
+                int[] missing = first.part.missing(batch.spanCount());
+                if (missing.length > 0) {
+                    // It is a request of its own, so it is stored once even after another crash.
+                    return pushOnce(tenant, batch.select(missing), sink).withoutIndexes();
+                }
                 repeated.increment();
                 return result.get();
             }
@@ -88,30 +122,30 @@ public final class RecentRequests {
             return result;
         } finally {
             if (stored.isEmpty()) {
-                remove(fingerprint, own);
+                remove(key, own);
             }
             own.result.complete(stored);
         }
     }
 
     /** Returns the earlier attempt, or null if this one is the first. */
-    private synchronized Attempt add(Fingerprint fingerprint, Attempt attempt) {
+    private synchronized Attempt add(Key key, Attempt attempt) {
         long oldest = attempt.beganNanos - REMEMBERED.toNanos();
         while (!attempts.isEmpty()
                 && (attempts.size() > maxEntries
                         || attempts.firstEntry().getValue().beganNanos - oldest < 0)) {
             attempts.pollFirstEntry();
         }
-        return attempts.putIfAbsent(fingerprint, attempt);
+        return attempts.putIfAbsent(key, attempt);
     }
 
-    private synchronized void remove(Fingerprint fingerprint, Attempt attempt) {
-        attempts.remove(fingerprint, attempt);
+    private synchronized void remove(Key key, Attempt attempt) {
+        attempts.remove(key, attempt);
     }
 
     /** Forgets a tenant's requests, because their spans may be deleted. */
     public synchronized void forget(TenantId tenant) {
-        attempts.keySet().removeIf(fingerprint -> fingerprint.tenant.equals(tenant));
+        attempts.keySet().removeIf(key -> key.tenant.equals(tenant));
     }
 
     /** Forgets all requests, because the store has dropped their spans. */

@@ -106,9 +106,9 @@ public final class BodyDecoder {
     private static void readAll(RequestBody body, InputStream in, long expected, int maxLength)
             throws IOException, RequestException {
         // A guess, or room to grow, must not be the reason why a body can never pass.
-        long most = Math.min(maxLength, body.room());
+        long most = Math.min(maxLength, body.largestReplacement());
         int first = (int) Math.min(most, Math.max(1024L, expected));
-        body.acquire(first);
+        body.acquireReplacement(first);
         byte[] out = new byte[first];
         int length = 0;
         while (true) {
@@ -118,12 +118,12 @@ public final class BodyDecoder {
                         break;
                     }
                     if (length < maxLength) {
-                        body.checkRoom(1);
+                        body.acquireReplacement(length + 1L);
                     }
                     throw tooLarge(maxLength);
                 }
                 int grown = (int) Math.min(most, length * 2L);
-                body.acquire(grown - length);
+                body.acquireReplacement(grown);
                 out = Arrays.copyOf(out, grown);
             }
             int n = in.read(out, length, out.length - length);
@@ -145,7 +145,7 @@ public final class BodyDecoder {
         if (length > maxLength || length < 0) {
             throw tooLarge(maxLength);
         }
-        body.acquire(length);
+        body.acquireReplacement(length);
         byte[] out = new byte[length];
         snappy.decompress(body.bytes(), 0, body.length(), out, 0, length);
         body.replace(out, length);

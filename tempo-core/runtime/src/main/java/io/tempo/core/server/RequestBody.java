@@ -59,6 +59,26 @@ public final class RequestBody implements AutoCloseable {
     void replace(byte[] newBytes, int newLength) {
         bytes = newBytes;
         length = newLength;
+        long freed = Math.max(0, acquired - newBytes.length);
+        budget.release(freed);
+        acquired -= freed;
+    }
+
+    /**
+     * Counts an array of {@code size} bytes that will {@link #replace} the content. If both do not
+     * fit into the budget together, only the larger one counts while the body is decoded. It then
+     * holds over half of the budget, so there is one such body at a time.
+     *
+     * @throws RequestException as {@link #acquire}
+     */
+    void acquireReplacement(long size) throws RequestException {
+        long both = bytes.length + size;
+        acquire(Math.max(0, (both <= budget.limit() ? both : size) - acquired));
+    }
+
+    /** The largest array that {@link #acquireReplacement} can count. */
+    long largestReplacement() {
+        return budget.limit();
     }
 
     /**
@@ -81,12 +101,12 @@ public final class RequestBody implements AutoCloseable {
     }
 
     /** The bytes that this body could still acquire if it were the only one. */
-    long room() {
+    private long room() {
         return budget.limit() - acquired;
     }
 
     /** Throws {@link RequestException#neverFits} if {@code more} bytes exceed the {@link #room}. */
-    void checkRoom(long more) throws RequestException {
+    private void checkRoom(long more) throws RequestException {
         if (more > room()) {
             throw RequestException.neverFits(
                     "the request body needs %d bytes of memory, more than the limit of %d for all request bodies: send smaller batches, or give the server more heap"

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.zip.GZIPOutputStream;
 
@@ -85,6 +86,26 @@ class RequestBodyTest {
             assertThat(body.length()).isEqualTo(390_000);
         }
         assertThatThrownBy(() -> unpacked(410_000, 0)).hasMessageContaining("more heap");
+    }
+
+    @Test
+    void aBodyPassesIfItsTwoFormsFitTheBudgetOnlyOneAtATime() throws Exception {
+        budget.setAside(600_000);
+        byte[] noise = new byte[350_000];
+        new Random(1).nextBytes(noise);
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream gzip = new GZIPOutputStream(packed)) {
+            gzip.write(noise);
+        }
+        Upload upload = begin(packed.size(), packed.toByteArray());
+        upload.request.close();
+
+        try (RequestBody body = upload.body.join()) {
+            BodyDecoder.decode(body, "gzip", MAX_LENGTH);
+            assertThat(Arrays.copyOf(body.bytes(), body.length())).isEqualTo(noise);
+            assertThat(budget.used()).isEqualTo(body.bytes().length);
+        }
+        assertThat(budget.used()).isZero();
     }
 
     @Test

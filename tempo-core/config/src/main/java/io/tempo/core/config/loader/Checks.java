@@ -206,6 +206,11 @@ final class Checks {
         if (flag("peers.enabled") && !text("target").equals("all")) {
             warn("peers.enabled", "is ignored, since target is " + text("target"));
         }
+        if (!flag("peers.enabled")
+                && text("target").equals("all")
+                && !((List<?>) values.at("memberlist.join_members")).isEmpty()) {
+            warn("peers.enabled", "is not set, so the instances of memberlist.join_members do not see each other's recent spans");
+        }
         String address = text("peers.advertise_address");
         if (!address.isEmpty() && !address.matches("(\\[[0-9a-fA-F:.]+]|[\\w.-]+)(:[0-9]{1,5})?")) {
             error(
@@ -224,6 +229,13 @@ final class Checks {
         shorterThanPoll("live_store.complete_block_timeout", poll);
         if (!duration("backend_worker.compaction.block_retention").isZero()) {
             shorterThanPoll("backend_worker.compaction.block_retention", poll);
+        }
+        String disabled = "overrides.defaults.compaction.compaction_disabled";
+        if (flag(disabled)) {
+            warn(
+                    disabled,
+                    "stops compaction and retention, so storage grows without limit. If it is left"
+                            + " from a migration, remove it once Tempo 2 has stopped");
         }
         zero("backend_worker.compaction.retention_concurrency", 10);
         zero("storage.trace.blocklist_poll_concurrency", 50);

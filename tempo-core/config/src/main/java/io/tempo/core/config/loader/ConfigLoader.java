@@ -8,6 +8,7 @@ import io.tempo.core.config.schema.Environment;
 import io.tempo.core.config.schema.ExpandedText;
 import io.tempo.core.config.schema.ExpandedValues;
 import io.tempo.core.config.schema.Position;
+import io.tempo.core.config.schema.RetiredKeys;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
@@ -199,7 +200,8 @@ public final class ConfigLoader {
                             flatLimits,
                             "overrides",
                             "limits in the flat form of older releases need"
-                                    + " enable_legacy_overrides: true; or put them in defaults"));
+                                    + " enable_legacy_overrides: true; or put them in defaults. "
+                                    + RetiredKeys.MIGRATE));
         }
     }
 

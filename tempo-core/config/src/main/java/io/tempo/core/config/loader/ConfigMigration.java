@@ -23,12 +23,6 @@ public final class ConfigMigration {
 
     private static final String DEFAULTS = "overrides.defaults";
 
-    private static final Map<String, String> TARGETS =
-            Map.of(
-                    "scalable-single-binary", "all",
-                    "ingester", "live-store",
-                    "compactor", "backend-worker");
-
     /** A compactor after its settings have moved. */
     private static final SchemaNode.Block NO_KEYS =
             new SchemaNode.Block(
@@ -86,6 +80,11 @@ public final class ConfigMigration {
     }
 
     private void main(YamlNode.Mapping root) {
+        boolean isCluster =
+                hasRing()
+                        && tree.get("target") == null
+                        && tree.get("ingest.kafka") == null
+                        && tree.get("peers") == null;
         target();
         flatLimits(root);
         rename(tree, "");
@@ -96,6 +95,12 @@ public final class ConfigMigration {
         blockVersion();
         removeRetired(tree, Schema.ROOT, "", "", true);
         if (!notes.isEmpty()) {
+            if (isCluster) {
+                notes.add(
+                        "the file has a ring, which no longer joins instances: set peers.enabled"
+                                + " for replicas of target all, or ingest.kafka for microservices"
+                                + " mode");
+            }
             localData();
             runtimeFile();
         }
@@ -125,13 +130,26 @@ public final class ConfigMigration {
 
     private void target() {
         String old = YamlTree.text(tree.get("target"));
-        if (TARGETS.containsKey(old)) {
-            String needs =
-                    old.equals("scalable-single-binary")
-                            ? "for several instances, set peers.enabled"
-                            : "separate components need ingest.kafka and a backend-scheduler";
-            set("target", TARGETS.get(old), "there is no " + old + "; " + needs);
-        }
+        RetiredKeys.successorOfTarget(old)
+                .ifPresent(
+                        next ->
+                                set(
+                                        "target",
+                                        next.target(),
+                                        "there is no " + old + "; " + next.advice()));
+    }
+
+    /**
+     * Compose files and charts name the target in the command, so only the ring shows a cluster.
+     */
+    private boolean hasRing() {
+        String factor = YamlTree.text(tree.get("ingester.lifecycler.ring.replication_factor"));
+        String store = YamlTree.text(tree.get("ingester.lifecycler.ring.kvstore.store"));
+        return (tree.get("memberlist.join_members") instanceof List<?> members
+                        && !members.isEmpty())
+                || !YamlTree.text(tree.get("memberlist.join_members")).isEmpty()
+                || !List.of("", "1").contains(factor)
+                || List.of("consul", "etcd").contains(store);
     }
 
     private void flatLimits(YamlNode.Mapping root) {
@@ -222,7 +240,7 @@ public final class ConfigMigration {
     private void blockVersion() {
         String version = "storage.trace.block.version";
         String old = YamlTree.text(tree.get(version));
-        if (old.matches("v2|vParquet[23]?")) {
+        if (RetiredKeys.isOldBlockVersion(old)) {
             String stored = old.equals("vParquet3") ? "are still read" : "cannot be read";
             set(version, "vParquet4", "blocks of " + old + " are not written, and " + stored);
         }

@@ -73,7 +73,8 @@ public final class Decoder {
         }
         String violation = leaf.constraint().violation(value);
         if (violation != null) {
-            problems.add(new ConfigProblem(entry.value().position(), path, violation));
+            String advice = RetiredKeys.adviceOnValue(path, value).map(text -> ". " + text).orElse("");
+            problems.add(new ConfigProblem(entry.value().position(), path, violation + advice));
             return;
         }
         if (entry.value() instanceof YamlNode.Scalar number && number.text().matches("[0-9_]+")) {
@@ -182,6 +183,7 @@ public final class Decoder {
                 RetiredKeys.renamedTo(path)
                         .map(renamed -> "it is now " + renamed)
                         .or(() -> RetiredKeys.whyRemoved(path))
+                        .map(reason -> reason + ". " + RetiredKeys.MIGRATE)
                         .orElse(MISSPELLED.get(path));
         if (advice != null) {
             message.append("; ").append(advice);

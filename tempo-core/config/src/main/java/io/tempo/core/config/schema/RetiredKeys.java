@@ -11,6 +11,34 @@ import java.util.regex.Pattern;
  */
 public final class RetiredKeys {
 
+    /**
+     * Ends each error about a setting of Tempo 2, since removing the setting would lose its value.
+     */
+    public static final String MIGRATE =
+            "To convert a file of Tempo 2, run: tempo config migrate FILE";
+
+    private static final String SEPARATE =
+            "microservices mode needs ingest.kafka and a backend-scheduler";
+
+    /**
+     * What replaces a target of Tempo 2.
+     *
+     * @param advice what else has to change
+     */
+    public record Successor(String target, String advice) {}
+
+    private static final Map<String, Successor> TARGETS =
+            Map.of(
+                    "scalable-single-binary",
+                            new Successor(
+                                    "all",
+                                    "for several instances, set peers.enabled, or run microservices"
+                                            + " mode with Kafka"),
+                    "ingester", new Successor("live-store", "add a block-builder; " + SEPARATE),
+                    "compactor", new Successor("backend-worker", SEPARATE),
+                    "metrics-generator-no-local-blocks",
+                            new Successor("metrics-generator", SEPARATE));
+
     private static final String WORKER = "backend_worker.compaction.";
     private static final String SCHEDULER = "backend_scheduler.provider.compaction.compaction.";
 
@@ -104,8 +132,7 @@ public final class RetiredKeys {
                     new Rule(
                             "query_frontend.(tolerate_failed_blocks|querier_forget_delay"
                                     + "|(trace_by_id.)?hedge_requests_(at|up_to))"
-                                    + "|metrics_generator.(disable_grpc"
-                                    + "|processor.span_metrics.subprocessors)"
+                                    + "|metrics_generator.disable_grpc"
                                     + "|backend_scheduler.(tenant_measurement_interval"
                                     + "|provider.compaction.backoff)",
                             "Tempo 3 has no such setting"),
@@ -132,6 +159,30 @@ public final class RetiredKeys {
         return find(MOVED, path)
                 .map(rule -> rule.path.matcher(path).replaceFirst(rule.text))
                 .or(() -> Optional.ofNullable(RENAMED.get(path)));
+    }
+
+    /** The successor of a target that only Tempo 2 has. */
+    public static Optional<Successor> successorOfTarget(String target) {
+        return Optional.ofNullable(TARGETS.get(target));
+    }
+
+    /** What to do about a value that only Tempo 2 accepts. */
+    static Optional<String> adviceOnValue(String path, Object value) {
+        if (path.equals("target")) {
+            return successorOfTarget((String) value)
+                    .map(
+                            next ->
+                                    "That target of Tempo 2 is now %s; %s"
+                                            .formatted(next.target(), next.advice()));
+        }
+        return path.equals("storage.trace.block.version") && isOldBlockVersion((String) value)
+                ? Optional.of(MIGRATE)
+                : Optional.empty();
+    }
+
+    /** Whether only Tempo 2 writes a block format. */
+    public static boolean isOldBlockVersion(String version) {
+        return version.matches("v2|vParquet[23]?");
     }
 
     /** Why a key has no successor, or what to use in its place. */

@@ -193,6 +193,8 @@ class ChecksTest {
                 .containsExactly(
                         "tempo.yaml:3:50: distributor.receivers.otlp.protocols.grpc.auth is not"
                                 + " supported and has no effect",
+                        "peers.enabled is not set, so the instances of memberlist.join_members do"
+                                + " not see each other's recent spans",
                         "tempo.yaml:7:14: memberlist.join_members is not supported and has no"
                                 + " effect",
                         "tempo.yaml:9:3: cache.caches is not supported and has no effect");

@@ -9,6 +9,7 @@ import io.tempo.core.config.LiveStoreConfig;
 import io.tempo.core.config.ServerConfig;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.config.schema.ConfigProblem;
+import io.tempo.core.config.schema.RetiredKeys;
 import io.tempo.core.config.schema.YamlDocument;
 
 import org.junit.jupiter.api.Test;
@@ -50,7 +51,7 @@ class StrictnessTest {
                         "tempo.yaml:2:3: server.http_listen_prt: unknown key; did you mean"
                                 + " http_listen_port?",
                         "tempo.yaml:3:1: ingester: unknown key; Tempo 3 has no ingester: see"
-                                + " live_store",
+                                + " live_store. " + RetiredKeys.MIGRATE,
                         "tempo.yaml:7:13: storage.trace.local.pth: unknown key; did you mean"
                                 + " path?");
     }
@@ -91,7 +92,7 @@ class StrictnessTest {
                         "tempo.yaml:12:36: storage.trace.block.bloom_filter_false_positive:"
                                 + " expected more than 0 and less than 1, found 1.0",
                         "tempo.yaml:13:16: storage.trace.block.version: expected one of"
-                                + " vParquet5, vParquet4, found 'vParquet2'",
+                                + " vParquet5, vParquet4, found 'vParquet2'. " + RetiredKeys.MIGRATE,
                         "tempo.yaml:14:9: storage.trace.s3: expected a block of keys, found"
                                 + " 'bucket'");
     }

@@ -35,4 +35,9 @@ final class AdminSession implements AutoCloseable {
     public void close() {
         admin.close(Duration.ZERO);
     }
+
+    /** As {@link KafkaClients#explainTimeout}. */
+    static String explainTimeout(KafkaClients clients, IngestConfig.Kafka kafka) {
+        return clients.explainTimeout(KafkaClientSettings.admin(kafka, answerTime(kafka)));
+    }
 }

@@ -34,14 +34,24 @@ public final class ConsumerGroups {
 
     /**
      * The group of a live-store, in which are all of its zone: its instance id without the number
-     * at the end. Where a name is configured, that and a hyphen are in front of it.
+     * at the end, or else before the domain. Where a name is configured, that and a hyphen are in front of it.
      *
      * @throws IllegalArgumentException if the configured name cannot be one
      */
     public static String liveStores(IngestConfig.Kafka kafka, String instance) {
-        String zone = instance.replaceFirst("-[0-9]+$", "");
+        String zone = zone(instance);
         String group = zone.contains(LIVE_STORES) ? zone : LIVE_STORES + "-" + zone;
         return isConfigured(kafka) ? kafka.consumerGroup() + "-" + group : group;
+    }
+
+    /** Whether a live-store's id has a number, without which it shares its partitions with no other. */
+    public static boolean isNumbered(String instance) {
+        return !zone(instance).equals(instance);
+    }
+
+    private static String zone(String instance) {
+        String zone = instance.replaceFirst("-[0-9]+$", "");
+        return zone.equals(instance) ? instance.replaceFirst("^([^.]*)-[0-9]+\\.", "$1.") : zone;
     }
 
     /**

@@ -254,7 +254,7 @@ final class KafkaConnection implements AutoCloseable {
         } catch (ExecutionException e) {
             problem(describe(e.getCause()));
         } catch (TimeoutException e) {
-            problem("no broker is reachable");
+            problem(AdminSession.explainTimeout(clients, kafka));
         } catch (RuntimeException e) {
             problem(describe(e.getCause() == null ? e : e.getCause()));
         }

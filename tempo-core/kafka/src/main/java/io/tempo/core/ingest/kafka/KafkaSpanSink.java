@@ -12,6 +12,7 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TraceGroups;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -28,7 +29,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * of. A push returns when all in-sync replicas have all of its records.
  *
  * <p>A push that fails may have left some of its records in the log, so that the client's next try
- * doubles them: readers of the log have to expect a span more than once. Whatever is not
+ * doubles them; readers skip the second copy ({@link RepeatedRecords}). Whatever is not
  * acknowledged in {@code write_timeout} is given up and refused. Bytes on their way are bounded by
  * {@code producer_max_buffered_bytes}, and by a quarter of the heap; beyond that a push is refused
  * at once. While no broker has been reached, all are; the sink keeps trying by itself.
@@ -207,11 +208,12 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         }
         byte[] key = tenant.value().getBytes(StandardCharsets.UTF_8);
         int length = value.length;
+        List<Header> headers = List.of(RepeatedRecords.header(key, value));
         delivery.sending();
         try {
             link.producer()
                     .send(
-                            new ProducerRecord<>(kafka.topic(), partition, key, value),
+                            new ProducerRecord<>(kafka.topic(), partition, key, value, headers),
                             (_, failed) -> {
                                 link.firstRecords().answered(partition, failed == null);
                                 if (failed instanceof RecordTooLargeException) {

@@ -48,6 +48,11 @@ public final class LogTimes {
                 });
     }
 
+    /** A consumer without a group, which the caller must close. */
+    Consumer<?, ?> newConsumer() {
+        return others.get();
+    }
+
     /** The offset of the first record that has not been deleted. */
     public long begin(TopicPartition partition) {
         return consumer.beginningOffsets(Set.of(partition)).get(partition);

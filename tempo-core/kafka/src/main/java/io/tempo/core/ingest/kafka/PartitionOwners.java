@@ -111,7 +111,7 @@ public final class PartitionOwners implements AutoCloseable {
                 } catch (ExecutionException | KafkaException e) {
                     problem(e.getCause() == null ? e : e.getCause());
                 } catch (TimeoutException e) {
-                    problem("no broker is reachable");
+                    problem(clients.explainTimeout(settings));
                 }
                 pause(backoff.failed(Instant.now()), false);
             }

@@ -189,7 +189,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         return offsets;
     }
 
-    private static Map<Integer, Long> collect(Map<TopicPartition, KafkaFuture<Long>> asked)
+    private Map<Integer, Long> collect(Map<TopicPartition, KafkaFuture<Long>> asked)
             throws InterruptedException {
         Map<Integer, Long> found = new HashMap<>();
         for (Map.Entry<TopicPartition, KafkaFuture<Long>> partition : asked.entrySet()) {
@@ -303,8 +303,13 @@ public final class SpanLogAdmin implements AutoCloseable {
         }
     }
 
-    private static KafkaException noAnswer(TimeoutException e) {
-        return new org.apache.kafka.common.errors.TimeoutException("no broker is reachable", e);
+    private KafkaException noAnswer(TimeoutException e) {
+        // A wrong address shows before the first response. Later, the caller may be in a hurry.
+        String reason =
+                topic == null
+                        ? AdminSession.explainTimeout(clients, kafka)
+                        : "no broker is reachable";
+        return new org.apache.kafka.common.errors.TimeoutException(reason, e);
     }
 
     private static KafkaException failure(ExecutionException e) {

@@ -25,6 +25,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +62,9 @@ public final class SpanLogReader implements AutoCloseable {
 
     private static final Duration REBALANCE_POLL = Duration.ofMillis(50);
 
+    /** Each has a consumer with its buffers. */
+    private static final int MAX_LOOK_BACKS = 4;
+
     private final String topic;
     private final Consumer<byte[], byte[]> consumer;
     private final SpanLogAdmin admin;
@@ -69,6 +73,7 @@ public final class SpanLogReader implements AutoCloseable {
     private final PartitionAssignment assignment;
     private final FetchFlow flow;
     private final LogTimes times;
+    private final Map<LogPartition, LookBack> lookBacks = new HashMap<>();
     private Optional<TakenOffsets> taken = Optional.empty();
 
     private Instant ownersAsked = Instant.EPOCH;
@@ -136,6 +141,7 @@ public final class SpanLogReader implements AutoCloseable {
     private void forget(LogPartition gone) {
         damaged.forget(gone);
         flow.forget(gone);
+        endLookBack(gone);
     }
 
     /** Whether an assignment has been received. Thread-safe. */
@@ -180,6 +186,7 @@ public final class SpanLogReader implements AutoCloseable {
 
     /** Stops reading a partition, and discards its queued records. */
     public void release(LogPartition partition) {
+        endLookBack(partition);
         if (partition.isReading()) {
             partition.stop();
             flow.empty(partition);
@@ -330,6 +337,42 @@ public final class SpanLogReader implements AutoCloseable {
         return times;
     }
 
+    /**
+     * Learns which records came in the minutes before the first one that a component takes. Each
+     * call reads a little; call it between polls until it has a result.
+     *
+     * @param first not yet added to the result
+     * @param notBefore earlier offsets are of no interest
+     * @throws RetriableException if the partition does not answer now
+     */
+    public Optional<RepeatedRecords> lookBack(
+            LogPartition partition, ConsumerRecord<?, ?> first, long notBefore) {
+        if (lookBacks.containsKey(partition) && !lookBacks.get(partition).endsAt(first)) {
+            endLookBack(partition);
+        }
+        if (!lookBacks.containsKey(partition) && lookBacks.size() >= MAX_LOOK_BACKS) {
+            return Optional.empty();
+        }
+        Optional<RepeatedRecords> result =
+                lookBacks
+                        .computeIfAbsent(
+                                partition,
+                                _ ->
+                                        new LookBack(
+                                                times,
+                                                partition.topicPartition(),
+                                                first,
+                                                notBefore,
+                                                clock))
+                        .step();
+        result.ifPresent(_ -> endLookBack(partition));
+        return result;
+    }
+
+    private void endLookBack(LogPartition partition) {
+        Optional.ofNullable(lookBacks.remove(partition)).ifPresent(LookBack::close);
+    }
+
     // ---- commits ----
 
     /** Enables periodic commits of the consumed offsets. */
@@ -410,6 +453,7 @@ public final class SpanLogReader implements AutoCloseable {
     /** Ends the membership without a commit. */
     public void abandon(Leave leave) {
         try {
+            List.copyOf(lookBacks.keySet()).forEach(this::endLookBack);
             consumer.close(
                     CloseOptions.timeout(CLOSE).withGroupMembershipOperation(leave.operation));
         } catch (KafkaException e) {

@@ -89,7 +89,7 @@ public final class SpanLogSurvey {
         } catch (ExecutionException | KafkaException e) {
             return without(SpanLogTopic.describe(e.getCause() == null ? e : e.getCause()));
         } catch (TimeoutException e) {
-            return without("no broker is reachable");
+            return without(AdminSession.explainTimeout(clients, kafka));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return without("interrupted");

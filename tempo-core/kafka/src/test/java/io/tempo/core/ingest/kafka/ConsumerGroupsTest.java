@@ -52,6 +52,18 @@ class ConsumerGroupsTest {
         assertThat(ConsumerGroups.isLiveStores(kafka("live-store"), "live-store")).isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "store-1.example.com, live-store-store.example.com",
+        "store-22.example.com, live-store-store.example.com",
+        "store-1.zone-b.example.com, live-store-store.zone-b.example.com",
+        "zone-1.store-3, live-store-zone-1.store",
+        "store.rack-1.example.com, live-store-store.rack-1.example.com",
+    })
+    void theNumberOfAHostComesBeforeItsDomain(String instance, String group) {
+        assertThat(ConsumerGroups.liveStores(kafka(""), instance)).isEqualTo(group);
+    }
+
     @Test
     void aGroupForEachPartitionIsRefused() {
         assertThatThrownBy(() -> ConsumerGroups.blockBuilders(kafka("g-<partition>")))

@@ -33,8 +33,9 @@ final class PushCodec {
     }
 
     private static PushReply failed(IngestBackpressureException reason, boolean mayBeStored) {
-        return PushReply.newBuilder()
-                .setFailure(
+        PushReply.Builder reply = PushReply.newBuilder();
+        reason.tenantLimit().ifPresent(limit -> reply.addRefusalsBuilder().setReason(limit));
+        return reply.setFailure(
                         PushReply.Failure.newBuilder()
                                 .setMessage(reason.getMessage())
                                 .setRetryAfterMillis(reason.retryAfter().toMillis())
@@ -50,10 +51,13 @@ final class PushCodec {
                             reply.getRefusalsList().stream().map(PushCodec::refusal).toList()));
         }
         PushReply.Failure failure = reply.getFailure();
+        String message = member + ": " + failure.getMessage();
+        Duration retryAfter = Duration.ofMillis(failure.getRetryAfterMillis());
         IngestBackpressureException reason =
-                new IngestBackpressureException(
-                        member + ": " + failure.getMessage(),
-                        Duration.ofMillis(failure.getRetryAfterMillis()));
+                reply.getRefusalsCount() == 0
+                        ? new IngestBackpressureException(message, retryAfter)
+                        : IngestBackpressureException.ofTenantLimit(
+                                reply.getRefusals(0).getReason(), message, retryAfter);
         return PushOutcome.of(failure.getMayBeStored() ? reason.asUncertain() : reason);
     }
 

@@ -6,6 +6,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -31,7 +32,12 @@ public interface KafkaClients {
                 @Override
                 public Admin admin(Map<String, Object> settings) {
                     return Admin.create(settings);
-                }
+}
+
+@Override
+public List<String> unreachableBrokers(Map<String, Object> settings) {
+return UnreachableBrokers.find(settings);
+}
             };
 
     Consumer<byte[], byte[]> consumer(Map<String, Object> settings);
@@ -39,4 +45,17 @@ public interface KafkaClients {
     Producer<byte[], byte[]> producer(Map<String, Object> settings);
 
     Admin admin(Map<String, Object> settings);
+
+/** The addresses that brokers advertise and that do not answer, as host:port. Blocks for seconds. */
+default List<String> unreachableBrokers(Map<String, Object> settings) {
+return List.of();
+}
+
+/** Finds out why a client with these settings has timed out. Blocks for seconds. */
+default String explainTimeout(Map<String, Object> settings) {
+List<String> advertised = unreachableBrokers(settings);
+return advertised.isEmpty()
+? "no broker is reachable"
+: "a broker answers, but advertises %s, which is not reachable from here; correct the brokers' advertised.listeners".formatted(String.join(", ", advertised));
+}
 }

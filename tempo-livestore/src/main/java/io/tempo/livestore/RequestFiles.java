@@ -1,0 +1,167 @@
+package io.tempo.livestore;
+
+import com.google.common.primitives.Bytes;
+import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
+
+import io.tempo.core.ingest.RecentRequests;
+import io.tempo.core.ingest.RequestPart;
+import io.tempo.core.model.TenantId;
+import io.tempo.livestore.wal.WalWriter;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Remembers which requests went into recent blocks, so that a retry is recognized after a restart
+ * although the block's write-ahead log is gone. Losing a file only risks duplicates, so files are
+ * not synced, and failures to write them are only logged. Thread-safe.
+ *
+ * <p>A file is {@code requests/<block id>+<tenant>} in the folder of the logs. It has entries, and
+ * then their CRC-32C (u32). An entry is the arrival time (i64, unix ms) and a {@link RequestPart}.
+ */
+final class RequestFiles {
+
+    static final String FOLDER = "requests";
+
+    private static final Logger LOG = LoggerFactory.getLogger(RequestFiles.class);
+
+    /** Takes the stored parts of requests. */
+    interface Listener {
+        void stored(TenantId tenant, RequestPart part, long arrivalMillis);
+    }
+
+    /** The content of a file while its segment grows. Not thread-safe. */
+    static final class Entries {
+        private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+        void add(RequestPart part, long arrivalMillis) {
+            bytes.writeBytes(Longs.toByteArray(arrivalMillis));
+            bytes.writeBytes(part.toBytes());
+        }
+
+        /** The buffer doubles as it grows. */
+        long memoryBytes() {
+            return 2L * bytes.size();
+        }
+    }
+
+    private record Written(TenantId tenant, Instant time) {}
+
+    private final Path folder;
+    private final Clock clock;
+    private final Map<Path, Written> files = new ConcurrentHashMap<>();
+
+    RequestFiles(Path logFolder, Clock clock) {
+        this.folder = logFolder.resolve(FOLDER);
+        this.clock = clock;
+    }
+
+    /** Writes the file of a segment, whose log must be synced already. */
+    void write(TenantId tenant, UUID blockId, Entries entries) {
+        Path path = folder.resolve(blockId + "+" + tenant);
+        byte[] content = entries.bytes.toByteArray();
+        try {
+            Files.createDirectories(folder);
+            files.put(path, new Written(tenant, clock.instant()));
+            Files.write(
+                    path,
+                    Bytes.concat(
+                            content,
+                            Ints.toByteArray(WalWriter.checksum(content, 0, content.length))));
+        } catch (IOException e) {
+            LOG.warn(
+                    "Cannot write {}; a retry after a restart may count twice: {}",
+                    path,
+                    e.toString());
+        }
+    }
+
+    /**
+     * Reads the files of an earlier process.
+     *
+     * @param isLost tells the blocks that may lack spans of their segments; their files are deleted
+     */
+    void restore(Predicate<UUID> isLost, Listener listener) throws IOException {
+        if (!Files.isDirectory(folder)) {
+            return;
+        }
+        List<Path> oldestFirst;
+        try (Stream<Path> listing = Files.list(folder)) {
+            oldestFirst =
+                    listing.sorted(Comparator.comparing(path -> path.toFile().lastModified()))
+                            .toList();
+        }
+        for (Path path : oldestFirst) {
+            try {
+                String[] name = path.getFileName().toString().split("\\+", 2);
+                if (name.length < 2) {
+                    continue;
+                }
+                TenantId tenant = new TenantId(name[1]);
+                if (isLost.test(UUID.fromString(name[0]))) {
+                    Files.delete(path);
+                } else {
+                    files.put(path, new Written(tenant, clock.instant()));
+                    read(tenant, Files.readAllBytes(path), listener);
+                }
+            } catch (IllegalArgumentException | BufferUnderflowException e) {
+                LOG.warn("Ignoring {}, which is not an intact list of requests", path);
+            }
+        }
+    }
+
+    private static void read(TenantId tenant, byte[] content, Listener listener) {
+        int length = content.length - Integer.BYTES;
+        if (length < 0
+                || ByteBuffer.wrap(content).getInt(length)
+                        != WalWriter.checksum(content, 0, length)) {
+            throw new IllegalArgumentException("checksum mismatch");
+        }
+        ByteBuffer in = ByteBuffer.wrap(content, 0, length);
+        while (in.hasRemaining()) {
+            long arrivalMillis = in.getLong();
+            listener.stored(tenant, RequestPart.read(in), arrivalMillis);
+        }
+    }
+
+    /** Deletes the files whose requests are too old to be retried. */
+    void deleteExpired() {
+        Instant oldest = clock.instant().minus(RecentRequests.REMEMBERED);
+        try {
+            delete(file -> file.time.isBefore(oldest));
+        } catch (IOException e) {
+            LOG.warn("Cannot delete an expired list of requests, will retry: {}", e.toString());
+        }
+    }
+
+    /** Deletes a tenant's files, because spans that are sent after their redaction are new. */
+    void forget(TenantId tenant) throws IOException {
+        delete(file -> file.tenant.equals(tenant));
+    }
+
+    private void delete(Predicate<Written> which) throws IOException {
+        for (Map.Entry<Path, Written> file : files.entrySet()) {
+            if (which.test(file.getValue())) {
+                Files.deleteIfExists(file.getKey());
+                files.remove(file.getKey());
+            }
+        }
+    }
+}
