@@ -105,7 +105,7 @@ final class RequestFiles {
         List<Path> oldestFirst;
         try (Stream<Path> listing = Files.list(folder)) {
             oldestFirst =
-                    listing.sorted(Comparator.comparing(path -> path.toFile().lastModified()))
+                    listing.sorted(Comparator.comparingLong(path -> path.toFile().lastModified()))
                             .toList();
         }
         for (Path path : oldestFirst) {
@@ -157,7 +157,7 @@ final class RequestFiles {
     }
 
     private void delete(Predicate<Written> which) throws IOException {
-        for (Map.Entry<Path, Written> file : files.entrySet()) {
+        for (Map.Entry<Path, Written> file : Map.copyOf(files).entrySet()) {
             if (which.test(file.getValue())) {
                 Files.deleteIfExists(file.getKey());
                 files.remove(file.getKey());

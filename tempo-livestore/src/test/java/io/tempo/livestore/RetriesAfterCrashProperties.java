@@ -70,7 +70,7 @@ class RetriesAfterCrashProperties {
     private void sendNew(Random random) throws IngestBackpressureException {
         ByteArrayOutputStream request = new ByteArrayOutputStream();
         for (int i = 0; i < 4; i++) {
-            long trace = 1 + random.nextInt(4) + sent.size();
+            long trace = 1L + random.nextInt(4) + sent.size();
             request.writeBytes(
                     Requests.trace(
                             trace, 100L * sent.size() + 10L * i + 1, 2, kit.clock.instant()));

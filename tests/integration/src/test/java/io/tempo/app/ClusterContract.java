@@ -211,6 +211,8 @@ abstract class ClusterContract {
         }
         member.start();
         member.awaitReady();
+        // The new distributor knows none of these requests, so the readers of the log must.
+        load.retry(distributor);
         everythingIsThereOnce(frontend);
         try (Load.Senders senders = startSenders()) {
             // Spans that are acknowledged later may be only in the log until the broker is back.

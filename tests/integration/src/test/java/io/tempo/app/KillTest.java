@@ -59,6 +59,9 @@ class KillTest {
                 TempoClient client = tempo.client()) {
             load.check(client.search("{}"), load.acknowledged());
             load.checkById(client);
+
+            load.retry(client);
+            assertThat(client.count("{}")).as("retries count once").isEqualTo(load.sentSpans());
         }
     }
 }

@@ -25,6 +25,7 @@ final class Load {
     private static final int TRACES = 5;
     private static final int SPANS = 8;
     private static final int ASKED_BY_ID = 300;
+    private static final int RETRIED = 50;
 
     private final long seed;
     private final AtomicLong next = new AtomicLong();
@@ -32,6 +33,9 @@ final class Load {
     private int running; // by this
     private final Map<TraceId, Integer> sent = new ConcurrentHashMap<>();
     private final Map<TraceId, Integer> acknowledged = new ConcurrentHashMap<>();
+
+    /** The last requests, and those that were not acknowledged. */
+    private final Map<Long, byte[]> retriable = new ConcurrentHashMap<>();
 
     Load(long seed) {
         this.seed = seed;
@@ -106,6 +110,21 @@ final class Load {
         long number = next.getAndIncrement();
         byte[] body =
                 shape.request(number, (System.currentTimeMillis() - 5_000 + number) * 1_000_000L);
+        retriable.put(number, body);
+        retriable.computeIfPresent(
+                number - RETRIED,
+                (_, old) -> acknowledged.keySet().containsAll(spansByTrace(old).keySet()) ? null : old);
+        send(client, body);
+    }
+
+    /** Sends the last requests again, as clients do whose responses were lost. */
+    void retry(TempoClient client) throws IOException, InterruptedException {
+        for (byte[] body : retriable.values()) {
+            send(client, body);
+        }
+    }
+
+    private void send(TempoClient client, byte[] body) throws IOException, InterruptedException {
         Map<TraceId, Integer> spans = spansByTrace(body);
         sent.putAll(spans);
         int status = client.send(body);
