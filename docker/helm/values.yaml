@@ -47,6 +47,8 @@ persistence:
 # Settings of every workload. The heap is 60% of the memory (half below 640Mi); docs/deployment.md has the sizing.
 defaults:
   replicas: 1
+  # If true, the chart does not set replicas, so that an upgrade does not undo the work of your autoscaler.
+  autoscaled: false
   cpu: ""       # default: 1 for single and peers, 250m for a component
   memory: ""    # default: 2Gi for single and peers, 1Gi for a component that names none below
   ephemeralStorage: 1Gi    # requested for scratch files

@@ -9,6 +9,18 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: {{ eq (first .).Values.mode "components" | ternary (last .) "all" }}
 {{- end }}
 
+{{/* The names of the workloads of live-stores that have pods, as JSON. */}}
+{{- define "tempo.zones" -}}
+{{- $zones := list }}
+{{- range $name, $own := .Values.components }}
+  {{- $pod := mergeOverwrite (deepCopy $.Values.defaults) $own }}
+  {{- if and (hasPrefix "live-store" $name) (or $pod.autoscaled (gt (int $pod.replicas) 0)) }}
+    {{- $zones = append $zones $name }}
+  {{- end }}
+{{- end }}
+{{- toJson $zones }}
+{{- end }}
+
 {{- define "tempo.baseConfig" -}}
 stream_over_http_enabled: true
 server: {http_listen_port: 3200, grpc_listen_port: 9095}
@@ -34,8 +46,14 @@ peers: {enabled: true, log: {{ ternary "local" "bucket" .Values.persistence.enab
 ingest:
   kafka: {topic: tempo}
 live_store:
-  ring: {instance_id: "${POD_NAME}"}
+  # A restarted pod keeps its partitions only if it keeps its address.
+  ring: {instance_id: "${POD_NAME}", instance_addr: "${POD_NAME}.{{ .Release.Name }}-live-store"}
   readiness_target_lag: 10s
+  {{- if gt (len (include "tempo.zones" . | fromJsonArray)) 1 }}
+  # Another zone answers while these partitions wait for their pod.
+  remove_owner_on_shutdown: false
+  session_timeout: 5m
+  {{- end }}
 querier:
   frontend_worker: {frontend_address: "{{ .Release.Name }}-query-frontend:9095"}
 backend_worker:

@@ -5,6 +5,12 @@
 {{- else if eq .Values.mode "peers" }}
   {{- $workloads = dict "all" .Values.peers }}
 {{- end }}
+{{- $heldZones := list }}
+{{- range include "tempo.zones" . | fromJsonArray }}
+  {{- if (mergeOverwrite (deepCopy $.Values.defaults) (get $.Values.components .)).hold }}
+    {{- $heldZones = append $heldZones . }}
+  {{- end }}
+{{- end }}
 {{- $targets := list }}
 {{- range $name, $own := $workloads }}
 {{- $pod := mergeOverwrite (deepCopy $.Values.defaults) $own }}
@@ -17,6 +23,9 @@
 {{- if and $stateful (gt (len (printf "%s-%s" $.Release.Name $name)) 52) }}
   {{- fail (printf "the release name is too long: StatefulSet %s-%s would get no pods, the limit is 52 characters" $.Release.Name $name) }}
 {{- end }}
+{{- if and $pod.autoscaled (eq $.Values.mode "single") }}
+  {{- fail "mode single has one pod and cannot be autoscaled: use mode peers" }}
+{{- end }}
 {{- $cpu := $pod.cpu | default (eq $target "all" | ternary "1" "250m") }}
 {{- $memory := $pod.memory | default (eq $target "all" | ternary "2Gi" "1Gi") }}
 {{- $persistent := and (eq $target "all") $.Values.persistence.enabled }}
@@ -27,7 +36,9 @@ metadata:
   name: {{ $.Release.Name }}-{{ $name }}
   labels: {{- include "tempo.labels" $ | nindent 4 }}
 spec:
+  {{- if not $pod.autoscaled }}
   replicas: {{ $pod.replicas }}
+  {{- end }}
   selector:
     matchLabels: {{ toJson $labels }}
   {{- if $stateful }}
@@ -36,7 +47,12 @@ spec:
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
-      partition: {{ ternary $pod.replicas 0 $pod.hold }}
+      {{- /* Pods below this ordinal are not replaced, however many an autoscaler has added. */}}
+      partition: {{ ternary 10000 0 $pod.hold }}
+      {{- if and (eq $target "live-store") (without $heldZones $name) }}
+      {{- /* The whole zone restarts together, since a zone that is held answers meanwhile. */}}
+      maxUnavailable: 100%
+      {{- end }}
   {{- else }}
   paused: {{ $pod.hold }}
   strategy:

@@ -71,6 +71,7 @@ final class BuilderSession implements AutoCloseable {
     private final Consumer<List<BlockBuilderStatus.Partition>> status;
     private final SectionSize size;
     private final OwnedPartitions partitions;
+    private final SmallBlocks smallBlocks = new SmallBlocks();
 
     /** The clients of Kafka that a session uses. It closes the reader and the producer. */
     record Clients(
@@ -415,6 +416,12 @@ final class BuilderSession implements AutoCloseable {
         // Another builder may have kept the repeats, and left a flag on their block.
         tenants.stream().filter(t -> t.spanCount() > 0 || t.hasRepeats()).forEach(t -> ids.add(t.tenant()));
         tenants.removeIf(t -> t.spanCount() == 0);
+        // A section that began late in its cycle does not mean that more of them follow.
+        Duration length =
+                bytes < size.maxBytes() / 2
+                        ? size.cycle()
+                        : Duration.ofMillis(next.section().firstMillis() - section.firstMillis());
+        smallBlocks.check(tenants, length, admin.partitions());
         Set<TenantId> written = writer.write(section, end.offset(), tenants, overtaken);
         if (overtaken.hasFired()) {
             writer.takeBackCompacted(section, written);

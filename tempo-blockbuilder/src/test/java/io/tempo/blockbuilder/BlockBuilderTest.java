@@ -181,7 +181,7 @@ class BlockBuilderTest {
             // The limit is that of a section.
             log.write(0, "acme", T0 + 10_000, value(span(1, 6, T0, 600)));
             log.flush();
-            BlockPolicy policy = new BlockPolicy(1_100, 0, DedicatedColumns.DEFAULTS);
+            BlockPolicy policy = new BlockPolicy(1_100, 0, DedicatedColumns.DEFAULTS, 0);
             try (TestBuilder builder =
                     TestBuilder.start(log, store, TestBuilder.USUAL.withPolicy(policy))) {
                 builder.awaitDone();

@@ -26,7 +26,7 @@ final class TestBuilder implements AutoCloseable {
 
     static final Duration CYCLE = Duration.ofSeconds(10);
     static final Function<TenantId, BlockPolicy> NO_LIMITS =
-            tenant -> new BlockPolicy(0, 0, DedicatedColumns.DEFAULTS);
+            tenant -> new BlockPolicy(0, 0, DedicatedColumns.DEFAULTS, 0);
 
     private static final long PAUSE_NANOS = 20_000_000;
 

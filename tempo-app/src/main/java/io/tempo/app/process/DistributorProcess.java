@@ -5,6 +5,7 @@ import io.tempo.core.config.RateStrategy;
 import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.kafka.DistributorGroup;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 
 import java.io.IOException;
 import java.util.Optional;
@@ -23,7 +24,12 @@ final class DistributorProcess implements Composition {
 
     @Override
     public void start(Shell shell) throws IOException {
-        KafkaSpanSink sink = new KafkaSpanSink(shell.config().ingest().kafka(), shell.metrics());
+        KafkaSpanSink sink =
+                new KafkaSpanSink(
+                        KafkaClients.REAL,
+                        shell.config().ingest().kafka(),
+                        shell.tenants()::shardSize,
+                        shell.metrics());
         shell.memory().pool().count("kafka_buffer", sink::bufferedBytes);
         shell.intake("span-log", sink, () -> Optional.ofNullable(sink.unreadyReason()));
         shell.page(shell.partitionPages().written(sink));

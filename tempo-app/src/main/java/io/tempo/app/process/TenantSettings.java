@@ -76,7 +76,11 @@ record TenantSettings(
     BlockPolicy blockPolicy(TenantId tenant) {
         TenantPolicy.Limits limits = limits(tenant);
         return new BlockPolicy(
-                limits.maxBytesPerTrace(), limits.maxAttributeBytes(), dedicatedColumns(tenant));
+                limits.maxBytesPerTrace(), limits.maxAttributeBytes(), dedicatedColumns(tenant), shardSize(tenant));
+    }
+
+    int shardSize(TenantId tenant) {
+        return overrides.forTenant(tenant).ingestion().tenantShardSize();
     }
 
     CompactionPolicy compactionPolicy(TenantId tenant) {

@@ -44,13 +44,6 @@ record KafkaLiveStoreSettings(
         Duration sessionTimeout,
         Duration askInterval) {
 
-    /**
-     * Long enough for a process that is restarted on its machine to be back before its partitions
-     * move, which would be read twice then; short enough that those of a killed one are soon read
-     * by others.
-     */
-    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(20);
-
     private static final Duration ASK_INTERVAL = Duration.ofSeconds(1);
 
     private static final int FETCH_BYTES = 50 << 20;
@@ -90,7 +83,7 @@ record KafkaLiveStoreSettings(
                 live.readinessTargetLag(),
                 live.readinessMaxWait(),
                 live.removeOwnerOnShutdown(),
-                SESSION_TIMEOUT,
+                live.sessionTimeout(),
                 ASK_INTERVAL);
     }
 

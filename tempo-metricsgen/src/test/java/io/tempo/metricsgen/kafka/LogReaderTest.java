@@ -45,7 +45,10 @@ class LogReaderTest {
         kafka.admin().createTopics(List.of(new NewTopic("spans", 4, (short) 1))).all().get();
         sink =
                 new KafkaSpanSink(
-                        kafka, config("writer", "").ingest().kafka(), new SimpleMeterRegistry());
+                        kafka,
+                        config("writer", "").ingest().kafka(),
+                        _ -> 0,
+                        new SimpleMeterRegistry());
         Eventually.until("the log can be written to", () -> sink.unreadyReason() == null);
     }
 

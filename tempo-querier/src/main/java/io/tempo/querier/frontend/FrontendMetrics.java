@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 
 /** Metrics of the query-frontend, named as Tempo's. Thread-safe. */
 public final class FrontendMetrics {
@@ -43,6 +44,12 @@ public final class FrontendMetrics {
                         .description("Job retries per query.")
                         .serviceLevelObjectives(0.5, 1, 2, 3, 4, 5)
                         .register(registry);
+    }
+
+    void watchWaitingJobs(IntSupplier jobs) {
+        Gauge.builder("tempo_query_frontend_waiting_jobs", jobs::getAsInt)
+                .description("Jobs that wait for a querier.")
+                .register(registry);
     }
 
     void connectedSlots(int count) {

@@ -54,6 +54,11 @@ public final class JobQueue implements AutoCloseable {
          * outcome.
          */
         Offer next(Room room);
+
+        /** How many jobs it could hand out now if queriers had room. */
+        default int waitingJobs() {
+            return 0;
+        }
     }
 
     /**
@@ -145,6 +150,15 @@ public final class JobQueue implements AutoCloseable {
     public JobQueue(int maxOutstandingPerTenant, FrontendMetrics metrics) {
         this.maxOutstandingPerTenant = maxOutstandingPerTenant;
         this.metrics = metrics;
+        metrics.watchWaitingJobs(this::waitingJobs);
+    }
+
+    private int waitingJobs() {
+        List<QueryTurns.Turn> queries;
+        synchronized (this) {
+            queries = turns.inOrder();
+        }
+        return queries.stream().mapToInt(query -> query.source().waitingJobs()).sum();
     }
 
     /**

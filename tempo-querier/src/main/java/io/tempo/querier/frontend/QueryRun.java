@@ -151,6 +151,11 @@ final class QueryRun implements JobQueue.Source {
         return attempt.begin();
     }
 
+    @Override
+    public synchronized int waitingJobs() {
+        return stopped ? 0 : Math.max(0, Math.min(released - next + again.size(), plan.concurrency() - underWay.size()));
+    }
+
     /** Passes the released jobs that need no querier; null if no other one is left. */
     private Attempt upcoming() {
         for (; next < released; advance()) {

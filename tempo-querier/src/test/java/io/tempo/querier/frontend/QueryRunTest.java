@@ -3,6 +3,7 @@ package io.tempo.querier.frontend;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.memory.QueryMemory;
 import io.tempo.core.model.TenantId;
@@ -43,7 +44,8 @@ final class QueryRunTest {
             new JobResult(
                     new Answer.Places(List.of()), JobWork.NONE.withUnreadable(List.of("a block")));
 
-    private final JobQueue queue = new JobQueue(10, new FrontendMetrics(new SimpleMeterRegistry()));
+    private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    private final JobQueue queue = new JobQueue(10, new FrontendMetrics(registry));
     private final LinkedBlockingQueue<JobQueue.Assignment> given = new LinkedBlockingQueue<>();
 
     private final QueryMemory memory = FrontendKit.memory(3 << 20);
@@ -110,6 +112,19 @@ final class QueryRunTest {
         }
         query.join();
         assertThat(merged).hasSize(count);
+    }
+
+    @Test
+    void aGaugeShowsTheJobsThatWaitForAQuerier() throws Exception {
+        Gauge waiting = registry.get("tempo_query_frontend_waiting_jobs").gauge();
+        queue.connect(2, 2, 0, new TestWorker(given::add));
+        CompletableFuture<Void> query = run(new TestMerger(this::merge, true).plan(jobs(10), 7, 1));
+        Eventually.value("two run, and five more may", waiting::value, jobs -> jobs == 5 && given.size() == 2);
+        for (int i = 0; i < 10; i++) {
+            given.take().succeed(DONE);
+        }
+        query.join();
+        assertThat(waiting.value()).isZero();
     }
 
     /** A result of 0.75 MiB: one may wait in the memory for results, two may not. */

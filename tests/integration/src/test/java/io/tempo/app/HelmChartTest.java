@@ -117,6 +117,43 @@ class HelmChartTest {
                 .contains("Prune=false", "compare-options\":\"IgnoreExtraneous");
     }
 
+    private void renderComponents(String components) throws Exception {
+        render(
+                "{mode: components, config: {storage: {trace: {backend: s3}}, ingest: {kafka: {address: 'kafka:9092'}}}, components: {%s}}"
+                        .formatted(components));
+    }
+
+    @Test
+    void aZoneRestartsTogetherOnlyWhileAnotherAnswers() throws Exception {
+        String together = "/spec/updateStrategy/rollingUpdate/maxUnavailable";
+        renderComponents("");
+        assertThat(objects.get("StatefulSet/t-live-store-zone-a").at(together).asText()).isEmpty();
+        assertThat(config(pods.getFirst()))
+                .contains(
+                        "remove_owner_on_shutdown: false",
+                        "session_timeout: 5m",
+                        "instance_addr: ${POD_NAME}.t-live-store");
+
+        renderComponents("live-store-zone-b: {hold: true}");
+        assertThat(objects.get("StatefulSet/t-live-store-zone-a").at(together).asText())
+                .isEqualTo("100%");
+        assertThat(objects.get("StatefulSet/t-live-store-zone-a").at("/spec/serviceName").asText())
+                .isEqualTo("t-live-store");
+
+        renderComponents("live-store-zone-b: {hold: true, replicas: 0}");
+        assertThat(objects.get("StatefulSet/t-live-store-zone-a").at(together).asText()).isEmpty();
+        assertThat(config(pods.getFirst())).doesNotContain("session_timeout");
+    }
+
+    @Test
+    void anAutoscalerOwnsTheReplicas() throws Exception {
+        renderComponents("querier: {autoscaled: true}");
+
+        assertThat(objects.get("Deployment/t-querier").get("spec").has("replicas")).isFalse();
+        assertThat(objects.get("Deployment/t-distributor").at("/spec/replicas").asInt())
+                .isEqualTo(2);
+    }
+
     @Test
     void aModeSaysWhatItLacks() {
         assertThatThrownBy(() -> render("mode: peers")).hasMessageContaining("needs a bucket");
@@ -284,6 +321,7 @@ class HelmChartTest {
                                 service -> "127.0.0.1:" + behind(service.group(1)).getFirst().grpc)
                         .replace("port: 3200\n", "port: " + pod.http + "\n")
                         .replace("port: 9095\n", "port: " + pod.grpc + "\n")
+                        .replace("${POD_NAME}.t-live-store", "127.0.0.1")
                         .replace("0.0.0.0:4317", "127.0.0.1:0")
                         .replace("0.0.0.0:4318", "127.0.0.1:" + pod.otlp)
                         .replace("/var/tempo", own.toString());

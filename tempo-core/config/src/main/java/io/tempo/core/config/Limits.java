@@ -41,6 +41,7 @@ public record Limits(
      * @param burstSizeBytes at once
      * @param maxTracesPerUser live at a time in one live-store; 0 for no limit
      * @param maxGlobalTracesPerUser live at a time in all live-stores; only shown as a metric
+     * @param tenantShardSize partitions of the span log that the tenant writes to; 0 for all
      * @param maxAttributeBytes 0 for {@code distributor.max_attribute_bytes}
      * @param retryInfoEnabled whether a refused client is told when to come again
      */
@@ -50,6 +51,7 @@ public record Limits(
             long burstSizeBytes,
             int maxTracesPerUser,
             int maxGlobalTracesPerUser,
+            int tenantShardSize,
             int maxAttributeBytes,
             boolean retryInfoEnabled) {
 
@@ -60,6 +62,7 @@ public record Limits(
                     s.number("burst_size_bytes"),
                     s.integer("max_traces_per_user"),
                     s.integer("max_global_traces_per_user"),
+                    s.integer("tenant_shard_size"),
                     s.integer("max_attribute_bytes"),
                     s.bool("retry_info_enabled"));
         }

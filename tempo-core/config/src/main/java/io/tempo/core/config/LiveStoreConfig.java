@@ -25,6 +25,7 @@ import java.util.List;
  * @param readinessMaxWait ready after that whatever the lag
  * @param failOnHighLag whether a query for data not yet read fails rather than misses it
  * @param removeOwnerOnShutdown whether others take over its partitions as soon as it stops
+ * @param sessionTimeout after which others take over the partitions of an instance that is gone
  */
 public record LiveStoreConfig(
         Ring ring,
@@ -43,7 +44,8 @@ public record LiveStoreConfig(
         Duration readinessTargetLag,
         Duration readinessMaxWait,
         boolean failOnHighLag,
-        boolean removeOwnerOnShutdown) {
+        boolean removeOwnerOnShutdown,
+        Duration sessionTimeout) {
 
     static LiveStoreConfig of(Section s) {
         return new LiveStoreConfig(
@@ -63,7 +65,8 @@ public record LiveStoreConfig(
                 s.duration("readiness_target_lag"),
                 s.duration("readiness_max_wait"),
                 s.bool("fail_on_high_lag"),
-                s.bool("remove_owner_on_shutdown"));
+                s.bool("remove_owner_on_shutdown"),
+                s.duration("session_timeout"));
     }
 
     /**

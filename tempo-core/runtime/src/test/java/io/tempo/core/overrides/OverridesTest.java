@@ -258,15 +258,15 @@ class OverridesTest {
         String text =
                 """
                 overrides:
-                  a: {ingestion: {tenant_shard_size: 3, rate_limit_bytes: 1}}
-                  b: {ingestion: {tenant_shard_size: 3}}
+                  a: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 1}}
+                  b: {ingestion: {artificial_delay: 3s}}
                 """;
         assertThat(
                         TenantLimits.parse("o.yaml", text, ConfigLoader.defaults().overrides(), false)
                                 .warnings())
                 .map(Object::toString)
                 .containsExactly(
-                        "o.yaml:2:19: overrides.a.ingestion.tenant_shard_size is not supported and"
+                        "o.yaml:2:19: overrides.a.ingestion.artificial_delay is not supported and"
                                 + " has no effect",
                         "o.yaml:3:3: overrides.b: has no ingestion.rate_limit_bytes: all its spans"
                                 + " are refused");

@@ -12,10 +12,10 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TraceGroups;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.header.Header;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToIntFunction;
 
 /**
  * Writes spans to the span log: one record, or few, for each partition that the batch has traces
@@ -51,6 +52,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
     private static final long ANSWER_GRACE_MILLIS = 2_000;
 
     private final IngestConfig.Kafka kafka;
+    private final ToIntFunction<TenantId> shardSizes;
     private final KafkaConnection connection;
     private final long maxBufferedBytes;
     private final long answerMillis;
@@ -61,19 +63,20 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
     /**
      * Starts to connect, in the background.
      *
+     * @param shardSizes a tenant's current {@code ingestion.tenant_shard_size}
      * @throws IllegalArgumentException if the configuration lacks something or asks for what is not
      *     supported; brokers that cannot be reached are no error
      */
-    public KafkaSpanSink(IngestConfig.Kafka kafka, MeterRegistry registry) {
-        this(KafkaClients.REAL, kafka, registry);
-    }
-
-    /** The same with other clients. */
-    public KafkaSpanSink(KafkaClients clients, IngestConfig.Kafka kafka, MeterRegistry registry) {
+    public KafkaSpanSink(
+            KafkaClients clients,
+            IngestConfig.Kafka kafka,
+            ToIntFunction<TenantId> shardSizes,
+            MeterRegistry registry) {
         if (kafka.topic().isEmpty()) {
             throw new IllegalArgumentException("ingest.kafka.topic is empty");
         }
         this.kafka = kafka;
+        this.shardSizes = shardSizes;
         long heapShare = Runtime.getRuntime().maxMemory() / 4;
         maxBufferedBytes =
                 kafka.producerMaxBufferedBytes() == 0
@@ -185,11 +188,13 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
 
     private void sendAll(
             KafkaConnection.Link link, TenantId tenant, TraceGroups traces, SpanRecords records) {
-        int[] start = new int[connection.partitions(link) + 1];
-        int[] order = byPartition(new TracePartitioner(tenant), traces, start);
+        TracePartitioner partitioner = new TracePartitioner(tenant);
+        int[] shard = partitioner.shard(shardSizes.applyAsInt(tenant), connection.partitions(link));
+        int[] start = new int[shard.length + 1];
+        int[] order = byPartition(partitioner, traces, start);
         for (int p = 0; p < start.length - 1; p++) {
             if (start[p] < start[p + 1]) {
-                records.make(p, order, start[p], start[p + 1]);
+                records.make(shard[p], order, start[p], start[p + 1]);
             }
         }
     }

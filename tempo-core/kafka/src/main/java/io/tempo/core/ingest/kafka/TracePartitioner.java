@@ -1,8 +1,12 @@
 package io.tempo.core.ingest.kafka;
 
+import com.google.common.collect.Comparators;
+
 import io.tempo.core.model.TenantId;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.stream.IntStream;
 
 /**
  * Which partition the spans of a trace go to: the same for every distributor and every process, as
@@ -10,6 +14,9 @@ import java.nio.charset.StandardCharsets;
  * each half of the trace id is folded in by a xor and the finalizer of SplitMix64 (Steele, Lea,
  * Flood 2014), and the product of the hash, as a fraction of 2^64, with the number of partitions,
  * rounded down, is the partition. Ids that differ in one bit are spread evenly.
+ *
+ * <p>A tenant can be limited to a {@linkplain #shard shard} of the partitions. The product is then
+ * taken with the shard's size, so each partition still has a contiguous range of hashes.
  */
 public final class TracePartitioner {
 
@@ -29,11 +36,39 @@ public final class TracePartitioner {
      *
      * @param idHigh bytes 0 to 7 of its id, big-endian
      * @param idLow bytes 8 to 15
-     * @param partitions of the topic, at least 1
+     * @param partitions of the topic or of a shard, at least 1
      */
     public int partition(long idHigh, long idLow, int partitions) {
         long hash = finish(finish(tenantHash ^ idHigh) ^ idLow);
         return (int) Math.unsignedMultiplyHigh(hash, partitions);
+    }
+
+    /**
+     * The number of partitions that a tenant writes to.
+     *
+     * @param configured {@code ingestion.tenant_shard_size}; 0 for all
+     */
+    public static int shardSize(int configured, int partitions) {
+        return configured == 0 ? partitions : Math.min(configured, partitions);
+    }
+
+    /**
+     * The partitions that this tenant writes to, ascending. They are chosen by rendezvous hashing,
+     * so a larger shard or a further partition replaces as few of them as possible.
+     *
+     * @param configured as for {@link #shardSize}
+     */
+    int[] shard(int configured, int partitions) {
+        int size = shardSize(configured, partitions);
+        IntStream all = IntStream.range(0, partitions);
+        if (size == partitions) {
+            return all.toArray();
+        }
+        Comparator<Integer> byRank = Comparator.comparingLong(partition -> finish(finish(tenantHash) ^ partition));
+        return all.boxed().collect(Comparators.greatest(size, byRank)).stream()
+                .mapToInt(Integer::intValue)
+                .sorted()
+                .toArray();
     }
 
     private static long finish(long value) {

@@ -65,7 +65,7 @@ abstract class SpanSinkKit<K extends KafkaServer> {
     }
 
     KafkaSpanSink connected(IngestConfig.Kafka config) {
-        KafkaSpanSink sink = new KafkaSpanSink(broker.clients(), config, registry);
+        KafkaSpanSink sink = new KafkaSpanSink(broker.clients(), config, _ -> 0, registry);
         until(() -> sink.unreadyReason() == null);
         return sink;
     }

@@ -41,4 +41,27 @@ class TracePartitionerTest {
     void onePartitionTakesAll() {
         assertThat(ACME.partition(5, 6, 1)).isZero();
     }
+
+    @Test
+    void shardsNeverChangeAndGrowWithoutLosingPartitions() {
+        assertThat(ACME.shard(3, 64)).containsExactly(24, 41, 59);
+        assertThat(ACME.shard(4, 64)).hasSize(4).isSorted().contains(ACME.shard(3, 64));
+        assertThat(ACME.shard(0, 3)).containsExactly(0, 1, 2);
+        assertThat(ACME.shard(9, 3)).containsExactly(0, 1, 2);
+    }
+
+    @Test
+    void tenantsAreSpreadEvenlyAndMostStayWhenAPartitionIsAdded() {
+        int[] tenants = new int[16];
+        int moved = 0;
+        for (int i = 0; i < 16_000; i++) {
+            TracePartitioner tenant = new TracePartitioner(new TenantId("team-" + i));
+            tenants[tenant.shard(1, 16)[0]]++;
+            moved += tenant.shard(1, 16)[0] == tenant.shard(1, 17)[0] ? 0 : 1;
+        }
+        for (int count : tenants) {
+            assertThat(count).isBetween(880, 1_120);
+        }
+        assertThat(moved).isBetween(800, 1_100);
+    }
 }

@@ -34,7 +34,10 @@ final class AdvertisedListenersTest {
     void aDistributorNamesTheAdvertisedAddress() {
         try (KafkaSpanSink sink =
                 new KafkaSpanSink(
-                        kafka(broker.misadvertisedAddress()), new SimpleMeterRegistry())) {
+                        KafkaClients.REAL,
+                        kafka(broker.misadvertisedAddress()),
+                        _ -> 0,
+                        new SimpleMeterRegistry())) {
             Eventually.passes(
                     "it says why it is not ready",
                     () ->

@@ -55,7 +55,7 @@ class FirstRecordsTest extends SpanSinkKit<KafkaBroker> {
         String uncompressed = "    producer_compression: none\n";
         try (KafkaSpanSink sink =
                 new KafkaSpanSink(
-                        clients, config(TOPIC, broker.address(), uncompressed), registry)) {
+                        clients, config(TOPIC, broker.address(), uncompressed), _ -> 0, registry)) {
             until(() -> sink.unreadyReason() == null);
             // The producer then has its id and its connection.
             push(sink, traceInAnotherPartitionThan(1));

@@ -79,6 +79,7 @@ class KafkaSpanSinkBrokerTest extends SpanSinkKit<KafkaBroker> {
                                 "sasl-wrong",
                                 broker.saslAddress(),
                                 "    sasl_username: tempo\n    sasl_password: hunter2\n"),
+                        _ -> 0,
                         registry)) {
             until(() -> sink.unreadyReason().contains("Authentication failed"));
             assertThat(sink.unreadyReason()).doesNotContain("hunter2");

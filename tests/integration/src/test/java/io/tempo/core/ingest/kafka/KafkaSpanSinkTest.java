@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
+import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.otlp.OtlpScanner;
@@ -45,6 +46,28 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
     @AfterEach
     void stopBroker() {
         broker.close();
+    }
+
+    @Test
+    void aTenantWritesOnlyToItsShard() throws Exception {
+        ScopeSpans.Builder scope = ScopeSpans.newBuilder();
+        for (int trace = 1; trace <= 200; trace++) {
+            scope.addSpans(span(trace, trace, 10));
+        }
+        IngestConfig.Kafka config = config("sharded", broker.address(), "");
+        try (KafkaSpanSink sink = new KafkaSpanSink(broker, config, _ -> 2, registry)) {
+            until(() -> sink.unreadyReason() == null);
+            sink.push(TENANT, OtlpScanner.scan(request(scope).toByteArray()));
+        }
+
+        int spans = 0;
+        for (ConsumerRecord<byte[], byte[]> record : records("sharded")) {
+            spans += SpanLogRecord.decode(record.value()).spans().spanCount();
+        }
+        assertThat(spans).isEqualTo(200);
+        assertThat(records("sharded").stream().mapToInt(ConsumerRecord::partition).sorted().toArray())
+                .hasSize(2)
+                .isEqualTo(new TracePartitioner(TENANT).shard(2, 4));
     }
 
     @Test
@@ -202,6 +225,7 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
                                 "missing",
                                 broker.address(),
                                 "    auto_create_topic_enabled: false\n"),
+                        _ -> 0,
                         registry)) {
             until(() -> sink.unreadyReason().contains("does not host"));
             assertThat(sink.unreadyReason()).contains("topic missing");
@@ -218,6 +242,7 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
                                                 "x",
                                                 broker.address(),
                                                 "    sasl_mechanism: OAUTHBEARER\n"),
+                                        _ -> 0,
                                         registry))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("OAUTHBEARER needs exactly one");
