@@ -4,7 +4,7 @@ import { count, time } from '../../parts/format';
 /** What became of the log records that this process has received. */
 export interface LogRecordCounts {
   kept: number;
-  dropped: { noException: number; noSpan: number; notSampled: number };
+  dropped: { noException: number; noSpan: number; notSampled: number; lowSeverity: number };
   /** Records with an exception that a limit has refused. */
   refused: number;
   /** Requests whose records were not read. */
@@ -22,6 +22,7 @@ export function LogRecords({ counts }: { counts: LogRecordCounts }) {
     ['Dropped: no exception', dropped.noException],
     ['Dropped: not logged in a span', dropped.noSpan],
     ['Dropped: span not sampled', dropped.notSampled],
+    ['Dropped: level DEBUG or TRACE', dropped.lowSeverity],
     ['Refused', refused],
   ];
   if (refusedRequests === 0 && rows.every(([, records]) => records === 0)) {

@@ -45,6 +45,7 @@ public final class Distributor {
     private final RefusedOrigins refusedOrigins = new RefusedOrigins();
     private final Warnings warnings = new Warnings(Distributor.class);
     private final Map<TenantId, RateLimiter> limiters = RecentTenants.newMap();
+    private final Map<TenantId, RateLimiter> logLimiters = RecentTenants.newMap();
 
     /**
      * A distributor.
@@ -110,8 +111,7 @@ public final class Distributor {
 
     /**
      * Stores the spans that {@link OtlpLogsFormat} has made of log records. They count as records,
-     * not as received spans. Only they count towards the rate limit, so that an application's other
-     * logs cannot crowd out its spans.
+     * not as received spans. They have a rate limit of their own, in which dropped records do not count.
      *
      * @throws RequestException as {@link #ingest}
      */
@@ -129,7 +129,7 @@ public final class Distributor {
         int records = batch.spanCount();
         Attempts attempts = new Attempts(tenant, batch, request.length(), services.ofLogs(tenant, batch));
         try {
-            attempts.limitRate();
+            acquireRate(tenant, logLimiters, limits.apply(tenant).ofLogRecords(), request.length());
             Receipt receipt = attempts.store();
             logRecords.kept(tenant, records - receipt.rejectedSpans());
             if (receipt.rejectedSpans() > 0) {
@@ -152,11 +152,11 @@ public final class Distributor {
     /** The bytes that a tenant's rate limit lets pass at this moment; negative after a large request. */
     long allowance(TenantId tenant) {
         IngestionLimits limit = limits.apply(tenant);
-        return limiter(tenant, limit).available(limit.ownRateBytes(), limit.burstBytes());
+        return limiter(limiters, tenant, limit).available(limit.ownRateBytes(), limit.burstBytes());
     }
 
-    private RateLimiter limiter(TenantId tenant, IngestionLimits limit) {
-        return limiters.computeIfAbsent(
+    private static RateLimiter limiter(Map<TenantId, RateLimiter> buckets, TenantId tenant, IngestionLimits limit) {
+        return buckets.computeIfAbsent(
                 tenant, t -> new RateLimiter(System::nanoTime, limit.burstBytes()));
     }
 
@@ -261,7 +261,7 @@ public final class Distributor {
                 return false;
             }
             tenantLimit = Optional.of("rate_limited");
-            acquireRate(tenant, limits.apply(tenant), bytes);
+            acquireRate(tenant, limiters, limits.apply(tenant), bytes);
             tenantLimit = Optional.empty();
             withinRate = true;
             return true;
@@ -294,7 +294,9 @@ public final class Distributor {
         }
     }
 
-    private void acquireRate(TenantId tenant, IngestionLimits limit, int bytes) throws RequestException {
+    private void acquireRate(
+            TenantId tenant, Map<TenantId, RateLimiter> buckets, IngestionLimits limit, int bytes)
+            throws RequestException {
         // Clients and alerts look for the first word of the messages.
         long largest = RateLimiter.largestBatch(limit.ownRateBytes(), limit.burstBytes());
         if (bytes > largest) {
@@ -302,7 +304,7 @@ public final class Distributor {
                     "RATE_LIMITED: a request of %d bytes can never pass: tenant %s may send %d at once (ingestion.burst_size_bytes and rate_limit_bytes). Send smaller batches, or raise the limits"
                             .formatted(bytes, tenant, largest));
         }
-        if (limiter(tenant, limit).tryAcquire(bytes, limit.ownRateBytes(), limit.burstBytes())) {
+        if (limiter(buckets, tenant, limit).tryAcquire(bytes, limit.ownRateBytes(), limit.burstBytes())) {
             return;
         }
         boolean retry = limit.retryInfo() && !retryAfter.isZero();

@@ -36,7 +36,12 @@ final class GrpcReceiver extends RawUnaryGrpcService {
     }
 
     @Override
-    protected HttpResponse refuse(Throwable failure) {
+protected void admit(MemoryAccount messages) throws RequestException {
+inlet.checkRoom(messages);
+}
+
+@Override
+protected HttpResponse refuse(Throwable failure) {
         return failure(RequestException.namingLimit(failure, limitKey));
     }
 

@@ -91,6 +91,11 @@ final class HttpReceiver implements HttpService {
                     "unsupported Content-Type " + request.contentType() + ": expected " + known);
         }
         WireFormat format = inlet.format();
+        try {
+            inlet.checkRoom(budget);
+        } catch (RequestException e) {
+            return refuse(e, format);
+        }
         return HttpResponse.of(
                 read(ctx, request)
                         .thenApplyAsync(body -> ingest(ctx, request, body, inlet), workers)

@@ -16,4 +16,10 @@ public record IngestionLimits(
     long ownRateBytes() {
         return Math.ceilDiv(rateBytes, sharedBy);
     }
+
+    /** The separate limit of log records, so that they cannot use up that of spans. */
+    IngestionLimits ofLogRecords() {
+        return new IngestionLimits(
+                Math.ceilDiv(rateBytes, 4), Math.ceilDiv(burstBytes, 4), retryInfo, maxAttributeBytes, sharedBy);
+    }
 }

@@ -1,10 +1,13 @@
 package io.tempo.distributor;
 
+import io.grpc.Status;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.tasks.Warnings;
 import io.tempo.distributor.format.OtlpAssembler;
 
+import java.time.Duration;
 import java.util.Optional;
 
 /** One format on one transport, connected to the distributor. Thread-safe. */
@@ -34,6 +37,20 @@ final class Inlet {
         this.transport = distributor.transport(receiver.family(), transport);
         this.format = format;
         this.waiting = Optional.of(waiting).filter(_ -> !receiver.family().equals("otlp"));
+    }
+
+    /**
+     * Refuses logs while request bodies have over half of their memory, before they take more of
+     * it.
+     *
+     * @throws RequestException retryable
+     */
+    void checkRoom(MemoryAccount bodies) throws RequestException {
+        if (format instanceof OtlpLogsFormat && bodies.used() > bodies.limit() / 2) {
+            String reason = "the remaining memory for request bodies is reserved for spans";
+            refused(reason);
+            throw new RequestException(Status.Code.UNAVAILABLE, reason, Duration.ofSeconds(5));
+        }
     }
 
     WireFormat format() {

@@ -72,7 +72,8 @@ final class LogRecordCounts {
         json.putObject("dropped")
                 .put("noException", dropped.getOrDefault(OtlpLogs.Drop.NO_EXCEPTION, 0L))
                 .put("noSpan", dropped.getOrDefault(OtlpLogs.Drop.NO_SPAN, 0L))
-                .put("notSampled", dropped.getOrDefault(OtlpLogs.Drop.NOT_SAMPLED, 0L));
+                .put("notSampled", dropped.getOrDefault(OtlpLogs.Drop.NOT_SAMPLED, 0L))
+                .put("lowSeverity", dropped.getOrDefault(OtlpLogs.Drop.LOW_SEVERITY, 0L));
         json.put("refused", refused).put("refusedRequests", refusedRequests);
         if (lastRefusal != null) {
             json.put("lastRefused", Instant.ofEpochMilli(lastRefusedMillis).toString())

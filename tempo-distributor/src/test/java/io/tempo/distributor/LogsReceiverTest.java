@@ -12,6 +12,8 @@ import com.linecorp.armeria.common.MediaType;
 
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.LogsData;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -64,7 +66,7 @@ class LogsReceiverTest {
         assertThat(status.path("receivedSpans").asInt()).isZero();
         assertThat(status.at("/logRecords/kept").asInt()).isEqualTo(1);
         assertThat(status.at("/logRecords/dropped").toString())
-                .isEqualTo("{\"noException\":1,\"noSpan\":1,\"notSampled\":1}");
+                .isEqualTo("{\"noException\":1,\"noSpan\":1,\"notSampled\":1,\"lowSeverity\":0}");
         assertThat(receivers.count("tempo_distributor_log_records_total")).isEqualTo(4);
     }
 
@@ -117,6 +119,18 @@ class LogsReceiverTest {
                 .isEqualTo(200);
         assertThat(postJson(receivers, JSON).contentUtf8()).contains("RATE_LIMITED");
         assertThat(receivers.distributor.status().at("/logRecords/refused").asInt()).isEqualTo(1);
+    }
+
+    @Test
+    void recordsUseUpNeitherTheRateNorTheMemoryOfSpans() {
+        receivers.limits = new IngestionLimits(0, 1_000, true, 2048, 1);
+        Eventually.until(
+                "records reach their limit",
+                () -> postJson(receivers, JSON).status().code() == 429);
+        assertThat(receivers.distributor.allowance(TenantId.SINGLE_TENANT)).isEqualTo(1_000);
+
+        assertThat(receivers.budget.tryAcquire(receivers.budget.limit() * 2 / 3)).isTrue();
+        assertThat(postJson(receivers, JSON).contentUtf8()).contains("reserved for spans");
     }
 
     @Test

@@ -271,6 +271,9 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
             context.metrics().neverFits(tenant, batch.spanCount());
             return neverFits(batch, limit);
         }
+        if (context.memory().isNearlyFull() && batch.isOfLogRecords()) {
+            throw new IngestBackpressureException("the remaining memory is reserved for spans", RETRY_LATER);
+        }
         Optional<String> refusal = disk.refusal(batch.wireBytes());
         if (refusal.isPresent()) {
             throw new IngestBackpressureException(refusal.get(), RETRY_LATER);

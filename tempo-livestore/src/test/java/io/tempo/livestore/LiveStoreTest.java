@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.primitives.Bytes;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.IngestBackpressureException;
@@ -491,6 +493,28 @@ class LiveStoreTest {
         kit.clock.advance(Duration.ofSeconds(3));
         assertThat(kit.push(waiting).refusals()).as("without a sweep").isEmpty();
         assertEachOnce(kit.recent(), keys(first, large, continued, waiting));
+    }
+
+    private static byte[] logRecords(byte[] spans) throws IOException {
+        TracesData.Builder records = TracesData.parseFrom(spans).toBuilder();
+        records.getResourceSpansBuilder(0).getScopeSpansBuilder(0).getSpansBuilderList()
+                .forEach(span -> span.setName(LoggedExceptions.SPAN_NAME));
+        return records.build().toByteArray();
+    }
+
+    @Test
+    void logRecordsCostNoSpans() throws Exception {
+        kit.policy = new FixedPolicy(new TenantPolicy.Limits(2000, 2, 0), DedicatedColumns.DEFAULTS);
+        kit.start();
+        for (int trace = 1; trace <= 5; trace++) {
+            assertThat(kit.push(logRecords(trace(trace, 1, 1))).refusals()).isEmpty();
+        }
+        assertThat(kit.push(logRecords(trace(1, 100, 30))).refusedSpans()).isEqualTo(30);
+
+        assertThat(kit.push(trace(1, 200, 20)).refusals()).isEmpty();
+        assertThat(kit.push(trace(9, 200, 20)).refusals()).isEmpty();
+        assertThat(kit.push(logRecords(trace(10, 1, 1))).refusals()).isEmpty();
+        assertThat(kit.recent()).as("without a marker").hasSize(6 + 40);
     }
 
     @Test

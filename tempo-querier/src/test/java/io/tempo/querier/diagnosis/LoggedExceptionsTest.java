@@ -38,6 +38,10 @@ class LoggedExceptionsTest {
         Call query = client("web", 1, logged("Sql", "violates a check")).failing("error");
         return Stream.of(
                 Arguments.of(failed("web", logged("Range", "no carrier")), "Range failed"),
+                Arguments.of(failed("web", warned("Cache", "is cold")), "Cache failed"),
+                Arguments.of(
+                        failed("web", logged("Stock", "none left"), warned("Cache", "is cold")),
+                        "Stock failed"),
                 Arguments.of(server("web", 1, logged("State", "no points")).ok(), "State handled"),
                 Arguments.of(failed("web", inner(inner(logged("Type", "null")))), "Type failed"),
                 Arguments.of(
@@ -101,6 +105,26 @@ class LoggedExceptionsTest {
         assertThat(onlyGroup(source, expected).estimated()).isTrue();
     }
 
+    @Test
+    void aLaterWarningDoesNotReplaceAnError() throws Exception {
+        anExceptionCountsOnce(
+                failed("web", logged("Stock", "none left"), warned("Cache", "is cold")),
+                "Stock failed");
+    }
+
+    @Test
+    void aWarningDoesNotReplaceTheMessageOfTheStatus() throws Exception {
+        Call root = server("web", 1, warned("Cache", "is cold")).failing("no stock is left");
+        for (ToLongFunction<ResourceSpans> blocks :
+                List.<ToLongFunction<ResourceSpans>>of(_ -> 0, LoggedExceptionsTest::apart)) {
+            SpanSource source = new SpanSource().add(1000, REQUESTS, root).inBlocks(blocks);
+
+            assertThat(source.ask(traces -> ErrorGroups.report(traces, ALL, 10)).groups())
+                    .extracting(ErrorReport.Group::message)
+                    .containsExactly("no stock is left");
+        }
+    }
+
     private static ErrorReport.Group onlyGroup(SpanSource source, String expected)
             throws Exception {
         List<ErrorReport.Group> groups =
@@ -152,6 +176,17 @@ class LoggedExceptionsTest {
     private static Call inner(Call child) {
         return new Call(
                 "web", "handler", SpanKind.SPAN_KIND_INTERNAL, 1, "", List.of(child), _ -> {});
+    }
+
+    private static Call warned(String type, String message) {
+        return logged(type, message)
+                .with(
+                        span ->
+                                span.getEventsBuilder(0)
+                                        .addAttributesBuilder()
+                                        .setKey(LoggedExceptions.SEVERITY)
+                                        .getValueBuilder()
+                                        .setIntValue(13));
     }
 
     private static Call logged(String type, String message) {

@@ -25,6 +25,15 @@ public final class LoggedExceptions {
     /** OTLP's number of their status. */
     public static final int STATUS = 1;
 
+    /**
+     * The attribute of the event that has the record's severity, as OTLP numbers it. It is absent
+     * for {@link #ERROR_SEVERITY}.
+     */
+    public static final String SEVERITY = "log.severity_number";
+
+    /** The lowest severity of errors, and that of a record without one. */
+    public static final int ERROR_SEVERITY = 17;
+
     private static final byte[] NAME = SPAN_NAME.getBytes(StandardCharsets.UTF_8);
 
     private LoggedExceptions() {}

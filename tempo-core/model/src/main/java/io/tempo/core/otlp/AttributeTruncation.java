@@ -10,8 +10,9 @@ import java.util.Map;
 
 /**
  * Cuts the attribute keys and string values of a request to a length, before the first character
- * that does not fit whole. Strings inside lists and maps are not cut. A resource, scope, span,
- * event or link that loses something gets the attribute {@link TruncationMarks#ATTRIBUTES}.
+ * that does not fit whole. Strings inside lists and maps are not cut, and stack traces lose
+ * {@linkplain StackTraceTruncation frames} instead of their end. A resource, scope, span, event or
+ * link that loses something gets the attribute {@link TruncationMarks#ATTRIBUTES}.
  *
  * <p>Cost: one comparison per span, resource and scope that is no longer than the limit; a request
  * with something to cut is copied and scanned again.
@@ -161,15 +162,25 @@ public final class AttributeTruncation {
         int longest = readAttribute(at.start(), at.end());
         int keyLength = kept(bytes, attribute.keyOffset(), attribute.keyLength(), maxBytes);
         out.bytes(KEY, bytes, attribute.keyOffset(), keyLength);
+        String key = new String(bytes, attribute.keyOffset(), keyLength, StandardCharsets.UTF_8);
         int valueFrom = attribute.valueFrom();
         if (textLength > maxBytes) {
             int value = out.begin(VALUE);
-            out.bytes(STRING_VALUE, bytes, textStart, kept(bytes, textStart, textLength, maxBytes));
+            if (StackTraceTruncation.appliesTo(key, maxBytes)) {
+                out.bytes(
+                        STRING_VALUE,
+                        StackTraceTruncation.apply(bytes, textStart, textLength, maxBytes));
+            } else {
+                out.bytes(
+                        STRING_VALUE,
+                        bytes,
+                        textStart,
+                        kept(bytes, textStart, textLength, maxBytes));
+            }
             out.end(value);
         } else if (valueFrom > at.start()) {
             out.bytes(VALUE, bytes, valueFrom, attribute.valueEnd() - valueFrom);
         }
-        String key = new String(bytes, attribute.keyOffset(), keyLength, StandardCharsets.UTF_8);
         listener.truncated(new Cut(resource, scope, key, longest));
         return key;
     }

@@ -1,5 +1,6 @@
 package io.tempo.core.otlp;
 
+import com.google.common.base.Ascii;
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
@@ -12,7 +13,10 @@ import io.tempo.core.model.TraceId;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The fields of one well-formed LogRecord that its span needs. It refers to the request's bytes.
@@ -26,11 +30,45 @@ final class LogRecordFields {
                     ByteString.copyFromUtf8("exception.message"),
                     ByteString.copyFromUtf8("exception.stacktrace"));
 
+    /** The same in the map of an error, as pino sends it. */
+    private static final List<ByteString> MAP_KEYS =
+            Stream.of("type", "message", "stack").map(ByteString::copyFromUtf8).toList();
+
+    private static final Set<ByteString> MAPS =
+            Set.of(ByteString.copyFromUtf8("err"), ByteString.copyFromUtf8("error"));
+
+    /** For appenders that send only the name of a level. */
+    private static final Map<String, Integer> SEVERITIES =
+            Map.of(
+                    "trace",
+                    1,
+                    "verbose",
+                    1,
+                    "debug",
+                    5,
+                    "info",
+                    9,
+                    "information",
+                    9,
+                    "warn",
+                    13,
+                    "warning",
+                    13,
+                    "fatal",
+                    21,
+                    "critical",
+                    21);
+
+    private static final int LOWEST_KEPT_SEVERITY = 9;
+
+    private static final ByteString SEVERITY = ByteString.copyFromUtf8(LoggedExceptions.SEVERITY);
     private static final ByteString SPAN_NAME = ByteString.copyFromUtf8(LoggedExceptions.SPAN_NAME);
     private static final ByteString EVENT_NAME = ByteString.copyFromUtf8("exception");
 
     // The fields of a LogRecord.
     private static final int TIME = 1;
+    private static final int SEVERITY_NUMBER = 2;
+    private static final int SEVERITY_TEXT = 3;
     private static final int ATTRIBUTES = 6;
     private static final int FLAGS = 8;
     private static final int TRACE_ID = 9;
@@ -41,12 +79,17 @@ final class LogRecordFields {
     private static final int KEY = 1;
     private static final int VALUE = 2;
     private static final int STRING_VALUE = 1;
+    private static final int INT_VALUE = 3;
+    private static final int MAP_VALUE = 6;
 
     private static final int SAMPLED_FLAG = 1;
 
     private final ByteString[] values = new ByteString[KEYS.size()];
     private ByteString traceId = ByteString.EMPTY;
     private ByteString spanId = ByteString.EMPTY;
+    private long severityNumber;
+    private ByteString severityText = ByteString.EMPTY;
+    private Optional<WireCursor> errorMap = Optional.empty();
     private long timeNanos;
     private long observedNanos;
     private Optional<Boolean> isSampled = Optional.empty();
@@ -57,7 +100,9 @@ final class LogRecordFields {
             switch (record.field()) {
                 case TIME -> timeNanos = record.fixed64();
                 case OBSERVED_TIME -> observedNanos = record.fixed64();
-                case ATTRIBUTES -> readAttribute(record.inside());
+                case SEVERITY_NUMBER -> severityNumber = record.number();
+                case SEVERITY_TEXT -> severityText = contentOf(record);
+                case ATTRIBUTES -> readAttribute(record.inside(), KEYS);
                 case TRACE_ID -> traceId = contentOf(record);
                 case SPAN_ID -> spanId = contentOf(record);
                 // The number is little-endian, so its first byte has the trace flags.
@@ -67,23 +112,47 @@ final class LogRecordFields {
                 default -> {}
             }
         }
-    }
-
-    private void readAttribute(WireCursor attribute) {
-        int key = -1;
-        ByteString text = ByteString.EMPTY;
-        while (attribute.next()) {
-            if (attribute.field() == KEY) {
-                key = KEYS.indexOf(contentOf(attribute));
-            } else if (attribute.field() == VALUE) {
-                for (WireCursor value = attribute.inside(); value.next(); ) {
-                    text = value.field() == STRING_VALUE ? contentOf(value) : text;
+        if (!hasException() && errorMap.isPresent()) {
+            for (WireCursor entry = errorMap.get(); entry.next(); ) {
+                if (entry.field() == 1) {
+                    readAttribute(entry.inside(), MAP_KEYS);
                 }
             }
         }
-        if (key >= 0) {
-            values[key] = text;
+    }
+
+    private void readAttribute(WireCursor attribute, List<ByteString> keys) {
+        ByteString key = ByteString.EMPTY;
+        ByteString text = ByteString.EMPTY;
+        Optional<WireCursor> map = Optional.empty();
+        while (attribute.next()) {
+            if (attribute.field() == KEY) {
+                key = contentOf(attribute);
+            } else if (attribute.field() == VALUE) {
+                for (WireCursor value = attribute.inside(); value.next(); ) {
+                    text = value.field() == STRING_VALUE ? contentOf(value) : text;
+                    map = value.field() == MAP_VALUE ? Optional.of(value.inside()) : map;
+                }
+            }
         }
+        if (keys.contains(key)) {
+            values[keys.indexOf(key)] = text;
+        } else if (map.isPresent() && MAPS.contains(key)) {
+            errorMap = map;
+        }
+    }
+
+    private long severity() {
+        return severityNumber > 0
+                ? severityNumber
+                : SEVERITIES.getOrDefault(
+                        Ascii.toLowerCase(severityText.toStringUtf8()),
+                        LoggedExceptions.ERROR_SEVERITY);
+    }
+
+    /** The conventions give the levels DEBUG and TRACE to exceptions that indicate no problem. */
+    boolean isDebugging() {
+        return severity() < LOWEST_KEPT_SEVERITY;
     }
 
     private static ByteString contentOf(WireCursor field) {
@@ -146,6 +215,14 @@ final class LogRecordFields {
                 out.end(value);
                 out.end(attribute);
             }
+        }
+        if (severity() != LoggedExceptions.ERROR_SEVERITY) {
+            int attribute = out.begin(Span.Event.ATTRIBUTES_FIELD_NUMBER);
+            write(KEY, SEVERITY, out);
+            int value = out.begin(VALUE);
+            out.varint(INT_VALUE, severity());
+            out.end(value);
+            out.end(attribute);
         }
         out.end(event);
     }

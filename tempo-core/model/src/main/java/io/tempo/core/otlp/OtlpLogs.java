@@ -11,7 +11,7 @@ import java.util.Map;
  * spans have the resource and the scope of their record.
  *
  * <p>Requests are refused as {@link OtlpScanner} and {@link OtlpJson} refuse those of spans. A span
- * is at most 100 bytes larger than its record in protobuf. Thread-safe.
+ * is at most 200 bytes larger than its record in protobuf. Thread-safe.
  */
 public final class OtlpLogs {
 
@@ -26,7 +26,9 @@ public final class OtlpLogs {
         /** It lacks a valid trace id or span id. */
         NO_SPAN,
         /** Its span is not sampled, and will never arrive. */
-        NOT_SAMPLED
+        NOT_SAMPLED,
+        /** Its level is DEBUG or TRACE. */
+        LOW_SEVERITY
     }
 
     /**
@@ -100,6 +102,8 @@ public final class OtlpLogs {
                 dropped.merge(Drop.NO_SPAN, 1, Integer::sum);
             } else if (!record.isSampled().orElse(!omitsZeroFlags)) {
                 dropped.merge(Drop.NOT_SAMPLED, 1, Integer::sum);
+            } else if (record.isDebugging()) {
+                dropped.merge(Drop.LOW_SEVERITY, 1, Integer::sum);
             } else {
                 int mark = spans.begin(ITEMS);
                 record.writeSpan(nowNanos, spans);

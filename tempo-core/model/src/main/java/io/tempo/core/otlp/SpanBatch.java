@@ -1,5 +1,7 @@
 package io.tempo.core.otlp;
 
+import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.model.TraceId;
 
 import java.nio.charset.StandardCharsets;
@@ -93,6 +95,23 @@ public final class SpanBatch {
     /** Spans that are right. */
     public int spanCount() {
         return spanCount;
+    }
+
+    /** Whether all spans, and at least one, carry log records; see {@link LoggedExceptions}. */
+    public boolean isOfLogRecords() {
+        for (int s = 0; s < spanCount; s++) {
+            boolean isRecord = false;
+            WireCursor field = new WireCursor(body, spanOffset[s], spanOffset[s] + spanLength[s]);
+            while (field.next()) {
+                if (field.field() == Span.NAME_FIELD_NUMBER) {
+                    isRecord = LoggedExceptions.isName(body, field.start(), field.length());
+                }
+            }
+            if (!isRecord) {
+                return false;
+            }
+        }
+        return spanCount > 0;
     }
 
     /** Bytes of the encoded Span. */

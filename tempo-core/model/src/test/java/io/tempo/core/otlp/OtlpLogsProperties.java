@@ -13,6 +13,7 @@ import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -56,6 +57,9 @@ class OtlpLogsProperties {
                         dropped.merge(OtlpLogs.Drop.NO_SPAN, 1, Integer::sum);
                     } else if (log.getFlags() % 2 == 0) {
                         dropped.merge(OtlpLogs.Drop.NOT_SAMPLED, 1, Integer::sum);
+                    } else if (log.getSeverityNumberValue() >= 1
+                            && log.getSeverityNumberValue() <= 8) {
+                        dropped.merge(OtlpLogs.Drop.LOW_SEVERITY, 1, Integer::sum);
                     } else {
                         expected.add(
                                 List.of(
@@ -75,6 +79,29 @@ class OtlpLogsProperties {
 
         assertThat(describe(TracesData.parseFrom(converted.spans()))).isEqualTo(expected);
         assertThat(converted.dropped()).isEqualTo(dropped);
+    }
+
+    @Example
+    void pinosErrorAndALevelWithoutANumberAreRead() throws Exception {
+        String record =
+                JSON.replace("\"flags\": 1", "\"severityText\": \"Warning\"")
+                        .replace(
+                                "{\"key\": \"exception.type\", \"value\": {\"stringValue\":"
+                                    + " \"E\"}}",
+                                """
+                                {"key": "err", "value": {"kvlistValue": {"values": [
+                                  {"key": "type", "value": {"stringValue": "RangeError"}},
+                                  {"key": "message", "value": {"stringValue": "no stock"}},
+                                  {"key": "stack", "value": {"stringValue": "at reserve"}}]}}}
+                                """);
+        byte[] body = record.getBytes(StandardCharsets.UTF_8);
+
+        TracesData spans = TracesData.parseFrom(OtlpLogs.ofJson(body, body.length, NOW).spans());
+
+        assertThat(describe(spans).getFirst().getLast())
+                .isEqualTo(List.of("RangeError", "no stock", "at reserve"));
+        Span.Event event = spans.getResourceSpans(0).getScopeSpans(0).getSpans(0).getEvents(0);
+        assertThat(event.getAttributesList().getLast().getValue().getIntValue()).isEqualTo(13);
     }
 
     private static List<List<Object>> describe(TracesData traces) {

@@ -19,6 +19,8 @@ import java.util.List;
  * live anew. All bytes that were offered count, also the refused ones, until it has had no span
  * from one sweep to the next; those of a large trace until {@link #countAnew}.
  *
+ * <p>Log records never cost a span: they make no trace live, and have a size limit of their own.
+ *
  * <p>Cost per span: a look-up, unless the span before was of the same trace. Not thread-safe.
  */
 public final class LiveTraces {
@@ -26,7 +28,12 @@ public final class LiveTraces {
     /** Keeps clients from choosing trace ids that collide. */
     private static final long SEED = new SecureRandom().nextLong();
 
+    private static final long RECORDS_SEED = new SecureRandom().nextLong() | 1;
+
     private static final int MIN_ENTRIES = 8;
+
+    /** The log records of a trace may have this fraction (1/n) of the limit for its spans. */
+    private static final int RECORDS_ONE_IN = 4;
 
     /** At the limit of live traces, they are checked for idleness at most this often. */
     private static final long CHECK_INTERVAL_MILLIS = 100;
@@ -84,9 +91,11 @@ public final class LiveTraces {
             if (refused == 0) {
                 return PushResult.ALL_STORED;
             }
-            String message =
-                    "trace %s of tenant %s has more than %,d bytes (max_bytes_per_trace)"
-                            .formatted(batch.traceId(tooLargeExample), tenant, maxBytes);
+            String text =
+                    batch.isOfLogRecords()
+                            ? "the log records of trace %s of tenant %s have more than a quarter of %,d bytes (max_bytes_per_trace)"
+                            : "trace %s of tenant %s has more than %,d bytes (max_bytes_per_trace)";
+            String message = text.formatted(batch.traceId(tooLargeExample), tenant, maxBytes);
             return new PushResult(
                     List.of(new PushResult.Refusal("trace_too_large", refused, message, (BitSet) tooLarge.clone())));
         }
@@ -143,7 +152,7 @@ public final class LiveTraces {
         if (maxLive > 0 && live >= maxLive && nowMillis >= nextEndMillis) {
             endIdleTraces(nowMillis, idleMillis, liveMillis);
         }
-        return maxLive <= 0 || live < maxLive || areAllLive(batch)
+        return maxLive <= 0 || live < maxLive || areAllLive(batch) || batch.isOfLogRecords()
                 ? Duration.ZERO
                 : Duration.ofMillis(nextEndMillis - nowMillis);
     }
@@ -183,9 +192,11 @@ public final class LiveTraces {
     /**
      * Counts the spans of a request, and says which belong to traces that are too large.
      *
-     * @param maxBytes of a trace; 0 for no limit
+     * @param maxTraceBytes 0 for no limit
      */
-    public Admission admit(SpanBatch batch, long nowMillis, long maxBytes) {
+    public Admission admit(SpanBatch batch, long nowMillis, long maxTraceBytes) {
+        boolean areRecords = batch.isOfLogRecords();
+        long maxBytes = areRecords ? Math.ceilDiv(maxTraceBytes, RECORDS_ONE_IN) : maxTraceBytes;
         admission.clear();
         int n = batch.spanCount();
         admittedSpans = n;
@@ -202,14 +213,14 @@ public final class LiveTraces {
             if (s == 0 || h != high || l != low) {
                 high = h;
                 low = l;
-                entry = findOrAdd(h, l, nowMillis);
+                entry = areRecords ? entryOfRecords(h, l) : findOrAdd(h, l, nowMillis);
             }
             entryOfSpan[s] = entry;
             bytes[entry] += batch.spanLength(s);
             lastMillis[entry] = nowMillis;
             if (maxBytes > 0 && bytes[entry] > maxBytes) {
                 anyOver = true;
-                if (bytes[entry] - batch.spanLength(s) <= maxBytes) {
+                if (!areRecords && bytes[entry] - batch.spanLength(s) <= maxBytes) {
                     admission.cross(s);
                 }
             }
@@ -290,6 +301,16 @@ public final class LiveTraces {
                 return entry;
             }
         }
+    }
+
+    /** The records of a trace count under an id that clients cannot know. */
+    private int entryOfRecords(long high, long low) {
+        int entry = find(high ^ RECORDS_SEED, low);
+        if (entry < 0) {
+            entry = add(high ^ RECORDS_SEED, low);
+            isLive[entry] = false;
+        }
+        return entry;
     }
 
     private int findOrAdd(long high, long low, long nowMillis) {

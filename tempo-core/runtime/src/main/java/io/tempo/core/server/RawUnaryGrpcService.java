@@ -118,6 +118,9 @@ public abstract class RawUnaryGrpcService implements HttpService {
                 : PREFIX + first.getUnsignedInt(first.readerIndex() + 1);
     }
 
+    /** Can refuse a call before its message is read. Called on the event loop. */
+    protected void admit(MemoryAccount messages) throws RequestException {}
+
     /** The answer to a call of this service that failed. */
     protected HttpResponse refuse(Throwable failure) {
         return failure(failure);
@@ -133,6 +136,11 @@ public abstract class RawUnaryGrpcService implements HttpService {
                 || !type.subtype().startsWith("grpc")
                 || !type.is(MediaType.ANY_APPLICATION_TYPE)) {
             return HttpResponse.of(HttpStatus.UNSUPPORTED_MEDIA_TYPE);
+        }
+        try {
+            admit(budget);
+        } catch (RequestException e) {
+            return refuse(e);
         }
         return HttpResponse.of(
                 RequestBody.collect(

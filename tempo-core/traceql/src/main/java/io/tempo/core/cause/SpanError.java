@@ -91,14 +91,48 @@ final class SpanError {
         } else {
             error.readException(span);
         }
-        if (!error.hasText() && tree.hasFailed(span) && !tree.loggedIn(span).isEmpty()) {
-            error.readLogged(tree.loggedIn(span).getLast());
+        int logged =
+                error.hasText() || !tree.hasFailed(span) ? SpanTree.NONE : error.mostSevereLogged();
+        if (logged != SpanTree.NONE && error.severity(logged) >= LoggedExceptions.ERROR_SEVERITY) {
+            error.readLogged(logged);
         }
-        error.readErrorLog();
-        error.readFailureEvent();
-        error.readCode();
-        error.readMessage();
+        error.readRest();
+        if (logged != SpanTree.NONE && !error.hasText()) {
+            // A warning explains a failure only if nothing else does.
+            error = new SpanError(tree, texts, span);
+            error.readLogged(logged);
+            error.readRest();
+        }
         return error;
+    }
+
+    private void readRest() {
+        readErrorLog();
+        readFailureEvent();
+        readCode();
+        readMessage();
+    }
+
+    /**
+     * The last of the span's log records with the highest severity; {@code NONE} without records.
+     */
+    private int mostSevereLogged() {
+        int found = SpanTree.NONE;
+        for (int row : tree.loggedIn(span)) {
+            found = found == SpanTree.NONE || severity(row) >= severity(found) ? row : found;
+        }
+        return found;
+    }
+
+    private long severity(int logged) {
+        int event = texts.lastEvent(logged);
+        Value severity =
+                event < texts.firstEvent(logged)
+                        ? Value.ABSENT
+                        : texts.ofEvent(event, LoggedExceptions.SEVERITY);
+        return severity.isNumber()
+                ? Long.parseLong(severity.text())
+                : LoggedExceptions.ERROR_SEVERITY;
     }
 
     /** Reads the type and the message from the last exception event of a span that has either. */

@@ -128,6 +128,9 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
                                     "the request has %,d bytes when split by trace, but at most %,d are buffered for the span log"
                                             .formatted(bytes, maxBufferedBytes))));
         }
+        if (bufferedBytes.get() > maxBufferedBytes / 2 && batch.isOfLogRecords()) {
+            throw refused(Failure.BUFFER_FULL, "the rest of the buffer for the span log is reserved for spans");
+        }
         reserve(bytes);
         Delivery delivery = new Delivery(() -> bufferedBytes.addAndGet(-bytes));
         long began = System.nanoTime();
