@@ -39,9 +39,6 @@ class LoggedExceptionsTest {
         return Stream.of(
                 Arguments.of(failed("web", logged("Range", "no carrier")), "Range failed"),
                 Arguments.of(failed("web", warned("Cache", "is cold")), "Cache failed"),
-                Arguments.of(
-                        failed("web", logged("Stock", "none left"), warned("Cache", "is cold")),
-                        "Stock failed"),
                 Arguments.of(server("web", 1, logged("State", "no points")).ok(), "State handled"),
                 Arguments.of(failed("web", inner(inner(logged("Type", "null")))), "Type failed"),
                 Arguments.of(

@@ -87,7 +87,7 @@ class OtlpLogsProperties {
                 JSON.replace("\"flags\": 1", "\"severityText\": \"Warning\"")
                         .replace(
                                 "{\"key\": \"exception.type\", \"value\": {\"stringValue\":"
-                                    + " \"E\"}}",
+                                        + " \"E\"}}",
                                 """
                                 {"key": "err", "value": {"kvlistValue": {"values": [
                                   {"key": "type", "value": {"stringValue": "RangeError"}},

@@ -55,12 +55,16 @@ class StackTraceTruncationProperties {
     @Example
     void pythonKeepsItsEnd() throws Exception {
         String layer =
-                "  File \"/lib/starlette/middleware.py\", line 10, in step\n"
-                    + "    return await self.next(scope)\n";
+                """
+                  File "/lib/starlette/middleware.py", line 10, in step
+                    return await self.next(scope)
+                """;
         String end =
-                "  File \"/app/prices.py\", line 3, in check\n"
-                    + "    raise ValueError(text)\n"
-                    + "ValueError: the price is negative";
+                """
+                  File "/app/prices.py", line 3, in check
+                    raise ValueError(text)
+                ValueError: the price is negative\
+                """;
 
         assertThat(stored("Traceback (most recent call last):\n" + layer.repeat(60) + end))
                 .startsWith("Traceback")
