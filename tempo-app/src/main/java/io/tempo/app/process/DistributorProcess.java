@@ -1,8 +1,12 @@
 package io.tempo.app.process;
 
+import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.RateStrategy;
+import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.kafka.DistributorGroup;
 import io.tempo.core.ingest.kafka.KafkaSpanSink;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
+
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.IntSupplier;
@@ -13,17 +17,28 @@ import java.util.function.IntSupplier;
  */
 final class DistributorProcess implements Composition {
 
+    /** Remembered requests may take this fraction (1/n) of the memory for request bodies, in addition. */
+    private static final int REQUESTS_ONE_IN = 4;
+
     private Intake intake;
 
     @Override
     public void start(Shell shell) throws IOException {
-        KafkaSpanSink sink = new KafkaSpanSink(shell.config().ingest().kafka(), shell.metrics());
+        KafkaSpanSink sink =
+                new KafkaSpanSink(
+                        KafkaClients.REAL,
+                        shell.config().ingest().kafka(),
+                        shell.tenants()::shardSize,
+                        shell.metrics());
         shell.memory().pool().count("kafka_buffer", sink::bufferedBytes);
         shell.intake("span-log", sink, () -> Optional.ofNullable(sink.unreadyReason()));
         shell.page(shell.partitionPages().written(sink));
         intake = new Intake(shell);
         shell.listen();
-        intake.start(sink, distributors(shell));
+        long requestBytes = shell.memory().bytes(MemoryShare.REQUEST_BODIES) / REQUESTS_ONE_IN;
+        shell.memory().pool().count("recent_requests", () -> requestBytes);
+        Counter repeated = RecentRequests.counter("distributor", shell.metrics());
+        intake.start(sink, new RecentRequests(requestBytes, System::nanoTime, repeated), distributors(shell));
     }
 
     /** Distributors count each other only if they share rate limits. */

@@ -1,5 +1,7 @@
 package io.tempo.core.otlp;
 
+import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.model.TraceId;
 
 import java.nio.charset.StandardCharsets;
@@ -49,6 +51,9 @@ public final class SpanBatch {
     private final int[] rejected = new int[REASONS.length];
     private final String[] rejectionExample = new String[REASONS.length];
 
+    /** Null until it is asked for. */
+    private volatile Fingerprint fingerprint;
+
     SpanBatch(byte[] body, int requestOffset, int wireBytes) {
         this.body = body;
         this.requestOffset = requestOffset;
@@ -79,9 +84,34 @@ public final class SpanBatch {
         return wireBytes;
     }
 
+    /** Identifies the bytes of the request. The first call hashes them. */
+    public Fingerprint fingerprint() {
+        if (fingerprint == null) {
+            fingerprint = Fingerprint.of(body, requestOffset, wireBytes);
+        }
+        return fingerprint;
+    }
+
     /** Spans that are right. */
     public int spanCount() {
         return spanCount;
+    }
+
+    /** Whether all spans, and at least one, carry log records; see {@link LoggedExceptions}. */
+    public boolean isOfLogRecords() {
+        for (int s = 0; s < spanCount; s++) {
+            boolean isRecord = false;
+            WireCursor field = new WireCursor(body, spanOffset[s], spanOffset[s] + spanLength[s]);
+            while (field.next()) {
+                if (field.field() == Span.NAME_FIELD_NUMBER) {
+                    isRecord = LoggedExceptions.isName(body, field.start(), field.length());
+                }
+            }
+            if (!isRecord) {
+                return false;
+            }
+        }
+        return spanCount > 0;
     }
 
     /** Bytes of the encoded Span. */
@@ -179,6 +209,15 @@ public final class SpanBatch {
             out.end(resourceSpans);
         }
         return out.toByteArray();
+    }
+
+    /** The spans of these ascending numbers, as the batch of a request of their own. */
+    public SpanBatch select(int[] spans) {
+        try {
+            return OtlpScanner.scan(encode(spans));
+        } catch (OtlpException e) {
+            throw new IllegalStateException("a part of a valid request is invalid", e);
+        }
     }
 
     /** Spans that were left out. */

@@ -15,6 +15,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.header.Header;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -22,13 +23,14 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToIntFunction;
 
 /**
  * Writes spans to the span log: one record, or few, for each partition that the batch has traces
  * of. A push returns when all in-sync replicas have all of its records.
  *
  * <p>A push that fails may have left some of its records in the log, so that the client's next try
- * doubles them: readers of the log have to expect a span more than once. Whatever is not
+ * doubles them; readers skip the second copy ({@link RepeatedRecords}). Whatever is not
  * acknowledged in {@code write_timeout} is given up and refused. Bytes on their way are bounded by
  * {@code producer_max_buffered_bytes}, and by a quarter of the heap; beyond that a push is refused
  * at once. While no broker has been reached, all are; the sink keeps trying by itself.
@@ -50,6 +52,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
     private static final long ANSWER_GRACE_MILLIS = 2_000;
 
     private final IngestConfig.Kafka kafka;
+    private final ToIntFunction<TenantId> shardSizes;
     private final KafkaConnection connection;
     private final long maxBufferedBytes;
     private final long answerMillis;
@@ -60,19 +63,20 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
     /**
      * Starts to connect, in the background.
      *
+     * @param shardSizes a tenant's current {@code ingestion.tenant_shard_size}
      * @throws IllegalArgumentException if the configuration lacks something or asks for what is not
      *     supported; brokers that cannot be reached are no error
      */
-    public KafkaSpanSink(IngestConfig.Kafka kafka, MeterRegistry registry) {
-        this(KafkaClients.REAL, kafka, registry);
-    }
-
-    /** The same with other clients. */
-    public KafkaSpanSink(KafkaClients clients, IngestConfig.Kafka kafka, MeterRegistry registry) {
+    public KafkaSpanSink(
+            KafkaClients clients,
+            IngestConfig.Kafka kafka,
+            ToIntFunction<TenantId> shardSizes,
+            MeterRegistry registry) {
         if (kafka.topic().isEmpty()) {
             throw new IllegalArgumentException("ingest.kafka.topic is empty");
         }
         this.kafka = kafka;
+        this.shardSizes = shardSizes;
         long heapShare = Runtime.getRuntime().maxMemory() / 4;
         maxBufferedBytes =
                 kafka.producerMaxBufferedBytes() == 0
@@ -123,6 +127,9 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
                                     batch.spanCount(),
                                     "the request has %,d bytes when split by trace, but at most %,d are buffered for the span log"
                                             .formatted(bytes, maxBufferedBytes))));
+        }
+        if (bufferedBytes.get() > maxBufferedBytes / 2 && batch.isOfLogRecords()) {
+            throw refused(Failure.BUFFER_FULL, "the rest of the buffer for the span log is reserved for spans");
         }
         reserve(bytes);
         Delivery delivery = new Delivery(() -> bufferedBytes.addAndGet(-bytes));
@@ -184,11 +191,13 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
 
     private void sendAll(
             KafkaConnection.Link link, TenantId tenant, TraceGroups traces, SpanRecords records) {
-        int[] start = new int[connection.partitions(link) + 1];
-        int[] order = byPartition(new TracePartitioner(tenant), traces, start);
+        TracePartitioner partitioner = new TracePartitioner(tenant);
+        int[] shard = partitioner.shard(shardSizes.applyAsInt(tenant), connection.partitions(link));
+        int[] start = new int[shard.length + 1];
+        int[] order = byPartition(partitioner, traces, start);
         for (int p = 0; p < start.length - 1; p++) {
             if (start[p] < start[p + 1]) {
-                records.make(p, order, start[p], start[p + 1]);
+                records.make(shard[p], order, start[p], start[p + 1]);
             }
         }
     }
@@ -207,11 +216,12 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         }
         byte[] key = tenant.value().getBytes(StandardCharsets.UTF_8);
         int length = value.length;
+        List<Header> headers = List.of(RepeatedRecords.header(key, value));
         delivery.sending();
         try {
             link.producer()
                     .send(
-                            new ProducerRecord<>(kafka.topic(), partition, key, value),
+                            new ProducerRecord<>(kafka.topic(), partition, key, value, headers),
                             (_, failed) -> {
                                 link.firstRecords().answered(partition, failed == null);
                                 if (failed instanceof RecordTooLargeException) {
