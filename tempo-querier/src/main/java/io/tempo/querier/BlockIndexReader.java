@@ -117,10 +117,10 @@ final class BlockIndexReader {
 
     private Optional<IndexFile> open() throws IOException {
         Optional<IndexEntry> entry =
-                local.isPresent()
-                        ? Optional.empty()
-                        : indexes.catalog(new TenantId(block.tenantId()))
-                                .blockIndex(block.blockId());
+                IndexStore.isRecent(block) ? indexes.earlyIndex(block) : Optional.empty();
+        if (entry.isEmpty() && local.isEmpty()) {
+            entry = indexes.catalog(new TenantId(block.tenantId())).blockIndex(block.blockId());
+        }
         if (entry.isEmpty()) {
             entry = indexes.earlyIndex(block);
         }

@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  * <p>A span is merged several times in its first hour, so a block is indexed only when its window
  * has closed, the tenant has gone quiet, or it is too large to be merged again soon. While a day's
  * blocks still change, they get partial day files. One file replaces these when the day closes, and
- * again once its blocks are final.
+ * again once its blocks are final. Large blocks have files of their own: see {@link GroupPlanner}.
  */
 final class IndexPlanner {
 
@@ -96,6 +96,7 @@ final class IndexPlanner {
         for (Map.Entry<LocalDate, List<BlockMeta>> day : days.entrySet()) {
             Optional<BlockJob> job =
                     choice.blockJob(day.getValue())
+                            .or(() -> choice.groupJob(day.getKey(), day.getValue()))
                             .or(() -> choice.dayJob(day.getKey(), day.getValue()));
             if (job.isPresent()) {
                 return job;
@@ -114,7 +115,11 @@ final class IndexPlanner {
         private final IndexCatalog catalog;
         private final Duration window = compaction.window(tenant);
         private final boolean isQuiet;
-        private final Instant expiringBefore;
+        private final Set<UUID> large;
+        private final Map<Optional<LocalDate>, List<IndexEntry>> dayFiles;
+
+        /** The end of the oldest live block; {@link Instant#MIN} unless blocks are expiring. */
+        private final Instant expiredUntil;
 
         /** Windows with blocks that are about to change. One merge there may lead to the next. */
         private Set<Long> changing;
@@ -135,7 +140,14 @@ final class IndexPlanner {
                                                     && !block.meta()
                                                             .endTime()
                                                             .isAfter(ends.getFirst()));
-            this.expiringBefore = expiring ? ends.getFirst().plus(EXPIRING) : Instant.MIN;
+            this.expiredUntil = expiring ? ends.getFirst() : Instant.MIN;
+            this.large =
+                    blocks.live().stream()
+                            .filter(MergeLimits::isLarge)
+                            .map(BlockMeta::blockId)
+                            .collect(Collectors.toSet());
+            this.dayFiles =
+                    catalog.dayFiles().stream().collect(Collectors.groupingBy(IndexEntry::day));
         }
 
         private boolean isFree(BlockMeta block) {
@@ -184,8 +196,30 @@ final class IndexPlanner {
             return inputs.isEmpty() ? Optional.empty() : job(inputs, new BlockJob.IndexBlocks());
         }
 
+        Optional<BlockJob> groupJob(LocalDate day, List<BlockMeta> ofDay) {
+            List<IndexEntry> lasting =
+                    filesOf(day).stream()
+                            .filter(file -> !TenantFiles.isExpiring(file, state.blocks))
+                            .toList();
+            List<BlockMeta> group =
+                    new GroupPlanner(lasting, expiredUntil)
+                            .next(
+                                    ofDay.stream().filter(MergeLimits::isLarge).toList(),
+                                    block -> isIndexed(block) && isFree(block),
+                                    endOf(day).isBefore(state.now));
+            return group.isEmpty() ? Optional.empty() : job(group, new BlockJob.IndexDay(day));
+        }
+
+        private List<IndexEntry> filesOf(LocalDate day) {
+            return dayFiles.getOrDefault(Optional.of(day), List.of());
+        }
+
+        private static Instant endOf(LocalDate day) {
+            return day.plusDays(1).atStartOfDay(ZoneOffset.UTC).toInstant();
+        }
+
         Optional<BlockJob> dayJob(LocalDate day, List<BlockMeta> ofDay) {
-            // A day file would copy the index of a large block to save one read.
+            Instant expiringBefore = expiredUntil.plus(EXPIRING);
             List<BlockMeta> members =
                     ofDay.stream()
                             .filter(b -> !MergeLimits.isLarge(b))
@@ -193,14 +227,14 @@ final class IndexPlanner {
                             .toList();
             List<BlockMeta> uncovered = members.stream().filter(b -> !isInDayFile(b)).toList();
             long files =
-                    catalog.dayFiles().stream()
-                            .filter(file -> file.day().equals(Optional.of(day)))
+                    filesOf(day).stream()
+                            .filter(file -> file.blocks().stream().noneMatch(large::contains))
                             .count();
             if (members.size() < 2 || (uncovered.isEmpty() && files == 1)) {
                 return Optional.empty();
             }
             BlockJob.Operation operation = new BlockJob.IndexDay(day);
-            Instant end = day.plusDays(1).atStartOfDay(ZoneOffset.UTC).toInstant();
+            Instant end = endOf(day);
             if (end.isBefore(state.now)) {
                 if (!ofDay.stream().allMatch(block -> isIndexed(block) && isFree(block))) {
                     return Optional.empty();

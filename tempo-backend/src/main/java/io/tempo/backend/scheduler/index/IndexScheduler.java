@@ -5,6 +5,7 @@ import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.scheduler.state.BlockSizes;
 import io.tempo.backend.scheduler.state.Clocks;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
@@ -223,17 +224,18 @@ public final class IndexScheduler {
 
     /** A line for the status page. */
     public String status() {
-        List<IndexEntry> files =
-                tenants.values().stream()
-                        .flatMap(tenant -> tenant.catalog().stream())
-                        .flatMap(catalog -> catalog.entries().stream())
-                        .toList();
-        long dayFiles = files.stream().filter(IndexEntry::isDayFile).count();
+        List<IndexCatalog> catalogs =
+                tenants.values().stream().flatMap(tenant -> tenant.catalog().stream()).toList();
+        long files = catalogs.stream().mapToLong(catalog -> catalog.entries().size()).sum();
+        long dayFiles = catalogs.stream().mapToLong(catalog -> catalog.dayFiles().size()).sum();
         return "%,d indexes of blocks and %,d day files, %,d bytes; running jobs: %d"
                 .formatted(
-                        files.size() - dayFiles,
+                        files - dayFiles,
                         dayFiles,
-                        files.stream().mapToLong(IndexEntry::size).sum(),
+                        catalogs.stream()
+                                .flatMap(catalog -> catalog.entries().stream())
+                                .mapToLong(IndexEntry::size)
+                                .sum(),
                         jobs.size());
     }
 }

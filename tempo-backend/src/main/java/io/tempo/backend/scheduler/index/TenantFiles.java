@@ -1,6 +1,5 @@
 package io.tempo.backend.scheduler.index;
 
-import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
@@ -11,6 +10,8 @@ import io.tempo.core.storage.blocks.TenantBlocks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -19,7 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -88,9 +88,7 @@ final class TenantFiles {
 
     void add(List<IndexEntry> files) {
         if (catalog != null) { // else the first survey finds them
-            catalog =
-                    IndexCatalog.of(
-                            Stream.concat(catalog.entries().stream(), files.stream()).toList());
+            catalog = catalog.with(files);
         }
     }
 
@@ -115,35 +113,54 @@ final class TenantFiles {
         delete(file -> !now.isBefore(superseded.getOrDefault(file, now).plus(GRACE)));
     }
 
-    /** Takes the day files out of the catalog that queries use for no live block. */
+    /** Takes the day files out of the catalog whose live blocks are all in other files. */
     private void supersede(TenantBlocks blocks, Instant now) {
-        Map<IndexEntry, Set<UUID>> liveMembers = new HashMap<>();
-        Set<UUID> live = blocks.live().stream().map(BlockMeta::blockId).collect(Collectors.toSet());
-        for (IndexEntry file : catalog.dayFiles()) {
-            Set<UUID> members = new HashSet<>(file.blocks());
-            members.retainAll(live);
-            liveMembers.put(file, members);
+        record Ranked(IndexEntry file, boolean isExpiring, List<UUID> live) {}
+        List<Ranked> bestFirst = new ArrayList<>();
+        for (IndexEntry file : catalog.dayFiles().reversed()) {
+            List<UUID> live = file.blocks().stream().filter(blocks::isLive).toList();
+            bestFirst.add(new Ranked(file, isExpiring(file, blocks), live));
         }
-        for (IndexEntry file : catalog.dayFiles()) {
-            Set<UUID> own = liveMembers.remove(file);
-            if (own.isEmpty() || liveMembers.values().stream().anyMatch(m -> m.containsAll(own))) {
-                superseded.put(file, now);
+        bestFirst.sort(
+                Comparator.comparing(Ranked::isExpiring)
+                        .thenComparingInt(each -> -each.live.size())
+                        .thenComparingInt(each -> each.file.blocks().size()));
+        Set<UUID> covered = new HashSet<>();
+        for (Ranked each : bestFirst) {
+            if (covered.containsAll(each.live)) {
+                superseded.put(each.file, now);
             } else {
-                liveMembers.put(file, own);
+                covered.addAll(each.live);
             }
         }
-        catalog = catalog.without(superseded::containsKey);
+        catalog = catalog.without(file -> file.isDayFile() && superseded.containsKey(file));
+    }
+
+    /**
+     * Whether a day file has a block that has expired, and is deleted with it. Such a file
+     * supersedes no file that lasts.
+     */
+    static boolean isExpiring(IndexEntry file, TenantBlocks blocks) {
+        return file.blocks().stream().anyMatch(b -> !blocks.isLive(b) && !blocks.isReplaced(b));
     }
 
     /** Deletes files, also superseded ones. */
     void delete(Predicate<IndexEntry> unwanted) throws IOException {
-        Set<IndexEntry> all = new HashSet<>(catalog.entries());
-        all.addAll(superseded.keySet());
-        for (IndexEntry file : all) {
-            if (unwanted.test(file)) {
+        List<IndexEntry> files =
+                Stream.concat(catalog.entries().stream(), superseded.keySet().stream())
+                        .filter(unwanted)
+                        .distinct()
+                        .toList();
+        Set<IndexEntry> deleted = new HashSet<>();
+        try {
+            for (IndexEntry file : files) {
                 store.delete(file);
                 superseded.remove(file);
-                catalog = catalog.without(file::equals);
+                deleted.add(file);
+            }
+        } finally {
+            if (!deleted.isEmpty()) {
+                catalog = catalog.without(deleted::contains);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.tempo.backend.scheduler.state;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexStore;
 
 import java.time.Duration;
 
@@ -27,7 +28,6 @@ public record MergeLimits(
         boolean tiered) {
 
     private static final int TIERED_INPUTS = 32;
-    private static final long LARGE_BYTES = 512L << 20;
 
     /** Limits as Tempo applies them. */
     public MergeLimits(
@@ -73,11 +73,11 @@ public record MergeLimits(
 
     /** Whether a tiered merge takes no more inputs once they have so many bytes. */
     public boolean isEnough(long bytes) {
-        return tiered && bytes >= 2 * LARGE_BYTES;
+        return tiered && bytes >= 2 * IndexStore.LARGE_BYTES;
     }
 
-    /** Whether a block is so large that opening it is a negligible part of any query. */
+    /** Whether a block is so large that opening it is a negligible part of scanning it. */
     public static boolean isLarge(BlockMeta block) {
-        return block.size() >= LARGE_BYTES;
+        return block.size() >= IndexStore.LARGE_BYTES;
     }
 }

@@ -1,20 +1,25 @@
 package io.tempo.core.index;
 
+import com.google.common.collect.ImmutableMap;
+
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
+import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The index files of a tenant, so that a query learns with one read which there are. It holds
@@ -22,76 +27,168 @@ import java.util.function.Predicate;
  */
 public final class IndexCatalog implements Weighed {
     /** No files. */
-    public static final IndexCatalog EMPTY = new IndexCatalog(List.of());
+    public static final IndexCatalog EMPTY = new IndexCatalog("", List.of(), List.of());
 
     /** The bytes {@code TIC1}: the format and its version. */
     private static final int MAGIC = 0x31434954;
 
-    private static final int ENTRY_BYTES = 200;
-    private static final int BLOCK_BYTES = 80;
+    private static final int DAY_FILE_BYTES = 200;
 
-    private final List<IndexEntry> entries;
-    private final Map<UUID, IndexEntry> blockIndexes = new HashMap<>();
-    private final Map<UUID, IndexEntry> dayFiles = new HashMap<>();
+    /** A block in a day file: its id, and its place in {@link #dayFileOf}. */
+    private static final int MEMBER_BYTES = 72;
 
-    private IndexCatalog(List<IndexEntry> entries) {
-        this.entries = entries;
+    private final List<IndexEntry> dayFiles;
+    private final Map<UUID, IndexEntry> dayFileOf;
+
+    // The indexes of blocks are in arrays, since a tenant may have 100,000. They are sorted by id.
+    private final String tenant;
+    private final long[] upperIds;
+    private final long[] lowerIds;
+    private final long[] sizes;
+    private final BitSet outdated = new BitSet();
+
+    /** The index in a block's folder. */
+    private record BlockIndex(UUID block, long size, boolean isOutdated) {}
+
+    /** The arguments have no duplicates, and are sorted by key and by id. */
+    private IndexCatalog(String tenant, List<IndexEntry> dayFiles, Collection<BlockIndex> indexes) {
+        this.tenant = indexes.isEmpty() ? "" : tenant;
+        this.dayFiles = List.copyOf(dayFiles);
         // Where day files overlap, the one with the most blocks counts.
-        entries.stream()
+        ImmutableMap.Builder<UUID, IndexEntry> byBlock = ImmutableMap.builder();
+        dayFiles.stream()
                 .sorted(Comparator.comparingInt(entry -> entry.blocks().size()))
-                .forEach(
-                        entry -> {
-                            for (UUID block : entry.blocks()) {
-                                (entry.isDayFile() ? dayFiles : blockIndexes).put(block, entry);
-                            }
-                        });
+                .forEach(entry -> entry.blocks().forEach(block -> byBlock.put(block, entry)));
+        this.dayFileOf = byBlock.buildKeepingLast();
+        this.upperIds = new long[indexes.size()];
+        this.lowerIds = new long[indexes.size()];
+        this.sizes = new long[indexes.size()];
+        int i = 0;
+        for (BlockIndex index : indexes) {
+            upperIds[i] = index.block.getMostSignificantBits();
+            lowerIds[i] = index.block.getLeastSignificantBits();
+            sizes[i] = index.size;
+            outdated.set(i++, index.isOutdated);
+        }
     }
 
-    /** A catalog of these files; of two with the same key, the later counts. */
+    /** A catalog of these files of one tenant; of two with the same key, the later counts. */
     public static IndexCatalog of(Collection<IndexEntry> entries) {
-        Map<String, IndexEntry> byKey = new TreeMap<>();
-        entries.forEach(entry -> byKey.put(entry.key(), entry));
-        return new IndexCatalog(List.copyOf(byKey.values()));
+        return EMPTY.with(entries);
     }
 
-    /** All files, by key. */
+    /** Returns a catalog with more files; each replaces an earlier one with its key. */
+    public IndexCatalog with(Collection<IndexEntry> more) {
+        if (more.isEmpty()) {
+            return this;
+        }
+        Map<String, IndexEntry> days = new TreeMap<>();
+        dayFiles.forEach(file -> days.put(file.key(), file));
+        Map<UUID, BlockIndex> indexes = new TreeMap<>();
+        blockIndexes().forEach(index -> indexes.put(index.block, index));
+        for (IndexEntry file : more) {
+            if (file.isDayFile()) {
+                days.put(file.key(), file);
+            } else {
+                UUID block = file.blocks().getFirst();
+                indexes.put(block, new BlockIndex(block, file.size(), file.isOutdated()));
+            }
+        }
+        return new IndexCatalog(
+                more.iterator().next().tenant().value(),
+                List.copyOf(days.values()),
+                indexes.values());
+    }
+
+    /** All files: the day files, then the indexes of blocks. The list is a view. */
     public List<IndexEntry> entries() {
-        return entries;
+        return new AbstractList<>() {
+            @Override
+            public IndexEntry get(int i) {
+                return i < dayFiles.size() ? dayFiles.get(i) : entry(at(i - dayFiles.size()));
+            }
+
+            @Override
+            public int size() {
+                return dayFiles.size() + sizes.length;
+            }
+        };
     }
 
+    /** The day files, by key. */
     public List<IndexEntry> dayFiles() {
-        return entries.stream().filter(IndexEntry::isDayFile).toList();
+        return dayFiles;
+    }
+
+    private Stream<BlockIndex> blockIndexes() {
+        return IntStream.range(0, sizes.length).mapToObj(this::at);
+    }
+
+    private BlockIndex at(int i) {
+        return new BlockIndex(new UUID(upperIds[i], lowerIds[i]), sizes[i], outdated.get(i));
+    }
+
+    private IndexEntry entry(BlockIndex index) {
+        String key = IndexStore.blockKey(tenant, index.block);
+        return new IndexEntry(key, index.size, List.of(index.block), index.isOutdated);
+    }
+
+    /** The place of a block's index in the arrays; -1 if there is none. */
+    private int find(UUID block) {
+        int low = 0;
+        int high = sizes.length - 1;
+        while (low <= high) {
+            int middle = (low + high) >>> 1;
+            int order = new UUID(upperIds[middle], lowerIds[middle]).compareTo(block);
+            if (order == 0) {
+                return middle;
+            } else if (order < 0) {
+                low = middle + 1;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return -1;
     }
 
     /** Whether a block has an index in its own folder that need not be made again. */
     public boolean hasBlockIndex(UUID block) {
-        return blockIndexes.containsKey(block) && !blockIndexes.get(block).isOutdated();
+        int i = find(block);
+        return i >= 0 && !outdated.get(i);
     }
 
     /** The index in a block's own folder. */
     public Optional<IndexEntry> blockIndex(UUID block) {
-        return Optional.ofNullable(blockIndexes.get(block));
+        int i = find(block);
+        return i < 0 ? Optional.empty() : Optional.of(entry(at(i)));
     }
 
     /** The file to ask about a block: a day file if one has it, else its own index. */
     public Optional<IndexEntry> fileOf(UUID block) {
-        return Optional.ofNullable(dayFiles.getOrDefault(block, blockIndexes.get(block)));
+        return Optional.ofNullable(dayFileOf.get(block)).or(() -> blockIndex(block));
     }
 
     /** Returns a catalog without the files for which {@code gone} is true. */
     public IndexCatalog without(Predicate<IndexEntry> gone) {
-        return new IndexCatalog(entries.stream().filter(gone.negate()).toList());
+        List<IndexEntry> days = dayFiles.stream().filter(gone.negate()).toList();
+        List<BlockIndex> indexes = blockIndexes().filter(each -> !gone.test(entry(each))).toList();
+        return days.size() == dayFiles.size() && indexes.size() == sizes.length
+                ? this
+                : new IndexCatalog(tenant, days, indexes);
     }
 
     @Override
     public long memoryBytes() {
-        return (long) ENTRY_BYTES * entries.size()
-                + (long) BLOCK_BYTES * (blockIndexes.size() + dayFiles.size());
+        long members = dayFiles.stream().mapToLong(file -> file.blocks().size()).sum();
+        return (long) DAY_FILE_BYTES * dayFiles.size()
+                + MEMBER_BYTES * members
+                + 3L * Long.BYTES * sizes.length;
     }
 
     byte[] encode() {
         PageOutput out = new PageOutput();
         out.writeInt(MAGIC);
+        List<IndexEntry> entries = entries();
         out.writeVarint(entries.size());
         for (IndexEntry entry : entries) {
             // The key of a block's own index follows from its id.
@@ -134,16 +231,17 @@ public final class IndexCatalog implements Weighed {
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof IndexCatalog catalog && catalog.entries.equals(entries);
+        return other instanceof IndexCatalog catalog
+                && (catalog == this || catalog.entries().equals(entries()));
     }
 
     @Override
     public int hashCode() {
-        return entries.hashCode();
+        return entries().hashCode();
     }
 
     @Override
     public String toString() {
-        return entries.toString();
+        return entries().toString();
     }
 }

@@ -21,6 +21,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -102,13 +103,38 @@ final class IndexParts {
                                 meta.blockId(), meta.size(), meta.totalObjects(), 0, rowGroups)));
     }
 
-    /** Writes a day file from the indexes of single blocks; returns its size. */
+    /** Whether a day file has large blocks but no sums, as a worker of 0.8 writes it. */
+    static boolean lacksSums(IndexFile dayFile) {
+        return !RollupPart.isSummedIn(dayFile)
+                && dayFile.members().stream()
+                        .anyMatch(m -> m.dataBytes() >= IndexStore.LARGE_BYTES);
+    }
+
+    /**
+     * Writes a day file from the indexes of single blocks; returns its size.
+     *
+     * @param groupShare for a group of large blocks, the size to keep to, as a share of the blocks
+     *     and their indexes. Only the summary and the value index may exceed it
+     */
     static long writeDay(
-            List<IndexFile> blocks, OutputStream out, long memoryBytes, BooleanSupplier cancelled)
+            List<IndexFile> blocks,
+            OptionalDouble groupShare,
+            OutputStream out,
+            long memoryBytes,
+            BooleanSupplier cancelled)
             throws IOException {
         IndexWriter writer = new IndexWriter(out, cancelled);
+        long spareBytes = 0;
+        for (IndexFile block : blocks) {
+            long stored = block.members().getFirst().dataBytes() + block.size();
+            spareBytes += (long) (groupShare.orElse(0) * stored) - ValuesPart.bytes(block);
+        }
         for (IndexPart part : ALL) {
-            part.merge(blocks, writer, memoryBytes);
+            if (groupShare.isPresent()) {
+                part.mergeGroup(blocks, writer, memoryBytes, spareBytes);
+            } else {
+                part.merge(blocks, writer, memoryBytes);
+            }
         }
         List<Member> members = new ArrayList<>();
         int first = 0;

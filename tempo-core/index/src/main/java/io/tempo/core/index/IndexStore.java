@@ -12,6 +12,7 @@ import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexVersionException;
 import io.tempo.core.index.file.Weighed;
+import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.RangeReader;
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -36,6 +38,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
@@ -72,6 +75,26 @@ public final class IndexStore {
 
     /** A smaller block is scanned about as fast as its index is read. */
     public static final long LEAST_EARLY_BYTES = 1 << 20;
+
+    /** Blocks of this size have day files of their own, which are called groups. */
+    public static final long LARGE_BYTES = 512L << 20;
+
+    /** A group adds at most 3% to the store. The rest of that is for the small parts. */
+    private static final double GROUP_SHARE = 0.027;
+
+    /** The head, the summary and the times of a day file take about this part of it, or less. */
+    private static final int BYTES_PER_TAIL_BYTE = 8192;
+
+    private static final int MAX_TAIL_BYTES = 1 << 20;
+
+    /** A member of a day file, with the locations of its pages, in an open file. */
+    private static final int MEMBER_BYTES = 2500;
+
+    /** Covers the blocks of a query over the last 15 minutes. */
+    private static final Duration RECENT_END = Duration.ofMinutes(20);
+
+    /** A block of imported traces also ends now, but is soon in a day file. */
+    private static final Duration RECENT_START = Duration.ofHours(2);
 
     private final BlockStore blocks;
     private final ObjectStore objects;
@@ -239,11 +262,32 @@ public final class IndexStore {
             long memoryBytes,
             BooleanSupplier cancelled)
             throws IOException {
+        OptionalDouble share =
+                members.stream().anyMatch(meta -> meta.size() >= LARGE_BYTES)
+                        ? OptionalDouble.of(GROUP_SHARE)
+                        : OptionalDouble.empty();
+        return writeDayFile(tenant, day, members, share, memoryBytes, cancelled);
+    }
+
+    /**
+     * Writes a day file whose kind does not depend on the sizes of its blocks.
+     *
+     * @param groupShare for a group, the size to keep to, as a share of its blocks and their
+     *     indexes
+     */
+    public IndexEntry writeDayFile(
+            TenantId tenant,
+            LocalDate day,
+            List<BlockMeta> members,
+            OptionalDouble groupShare,
+            long memoryBytes,
+            BooleanSupplier cancelled)
+            throws IOException {
         List<IndexFile> files = openForMerge(members, memoryBytes / 2);
         String key = folder(tenant.value()) + day + '-' + UUID.randomUUID() + DAY_SUFFIX;
         while (true) {
             try (ObjectOutput out = objects.create(key)) {
-                long size = IndexParts.writeDay(files, out, memoryBytes / 2, cancelled);
+                long size = IndexParts.writeDay(files, groupShare, out, memoryBytes / 2, cancelled);
                 commit(out, cancelled);
                 return new IndexEntry(
                         key,
@@ -357,8 +401,8 @@ public final class IndexStore {
 
     /**
      * The files that a tenant has now, by two listings and the heads of day files and of the
-     * indexes of large blocks. A day file that is damaged, cut or of another version is listed
-     * without blocks.
+     * indexes of blocks of 1 MiB or more that are in no group. A day file that is damaged, cut or
+     * of another version is listed without blocks.
      */
     public IndexCatalog survey(TenantId tenant) throws IOException {
         Map<UUID, IndexEntry> ofBlocks = new ConcurrentHashMap<>();
@@ -378,18 +422,21 @@ public final class IndexStore {
                 BlockStore.blockOf(object.key()).ifPresent(large::add);
             }
         }
-        large.retainAll(ofBlocks.keySet());
-        Concurrently.forEach(
-                large,
-                CONCURRENT_READS,
-                block -> ofBlocks.put(block, checked(ofBlocks.get(block))));
         Set<IndexEntry> entries = ConcurrentHashMap.newKeySet();
+        Set<UUID> grouped = ConcurrentHashMap.newKeySet();
         Concurrently.forEach(
                 objects.list(folder(tenant.value())).stream()
                         .filter(object -> object.key().endsWith(DAY_SUFFIX))
                         .toList(),
                 CONCURRENT_READS,
-                object -> survey(object, entries));
+                object -> survey(object, entries, grouped));
+        large.retainAll(ofBlocks.keySet());
+        // A group is made only from indexes that were checked, by a release that is current.
+        large.removeAll(grouped);
+        Concurrently.forEach(
+                large,
+                CONCURRENT_READS,
+                block -> ofBlocks.put(block, checked(ofBlocks.get(block))));
         entries.addAll(ofBlocks.values());
         return IndexCatalog.of(entries);
     }
@@ -399,10 +446,14 @@ public final class IndexStore {
      */
     public boolean hasEarlierVersion(IndexEntry file) {
         try {
-            return IndexParts.areOutdatedIn(open(file));
+            return isOutdated(file, open(file));
         } catch (IOException e) {
             return e instanceof IndexVersionException version && version.isEarlier();
         }
+    }
+
+    private static boolean isOutdated(IndexEntry entry, IndexFile file) {
+        return IndexParts.areOutdatedIn(file) || (entry.isDayFile() && IndexParts.lacksSums(file));
     }
 
     private IndexEntry checked(IndexEntry index) {
@@ -420,15 +471,19 @@ public final class IndexStore {
         }
     }
 
-    private void survey(ObjectInfo object, Set<IndexEntry> found) throws IOException {
+    private void survey(ObjectInfo object, Set<IndexEntry> found, Set<UUID> grouped)
+            throws IOException {
         IndexEntry unread = new IndexEntry(object.key(), object.size(), List.of());
         try {
             IndexFile file = open(unread);
             List<UUID> members = file.members().stream().map(Member::block).toList();
             found.add(
-                    IndexParts.areOutdatedIn(file)
+                    isOutdated(unread, file)
                             ? unread
                             : new IndexEntry(object.key(), object.size(), members));
+            if (RollupPart.isSummedIn(file) && !isOutdated(unread, file)) {
+                grouped.addAll(members);
+            }
         } catch (NoSuchObjectException e) {
             log.debug("{} was deleted while it was listed", object.key());
         } catch (DamagedIndexException | IndexVersionException e) {
@@ -497,6 +552,17 @@ public final class IndexStore {
     // ---- reading ----
 
     /**
+     * Whether a block's index is better found with {@link #earlyIndex} than in the catalog, whose
+     * size grows with the tenant's history.
+     */
+    public static boolean isRecent(BlockMeta meta) {
+        Instant now = Instant.now();
+        return isIndexedEarly(meta)
+                && meta.endTime().isAfter(now.minus(RECENT_END))
+                && meta.startTime().isAfter(now.minus(RECENT_START));
+    }
+
+    /**
      * The index that came with a block, which the catalog may not name yet. The store is asked
      * once, since that index is stored before the block is published.
      */
@@ -552,13 +618,27 @@ public final class IndexStore {
                 () -> open(entry.key(), objects.open(entry.key(), entry.size())));
     }
 
+    /** About the heap that a file takes while it is open. */
+    public static long openBytes(IndexEntry entry) {
+        long tail = Math.min(entry.size(), tailBytes(entry.key(), entry.size()));
+        return entry.isDayFile()
+                ? tail + tail / 4 + (long) MEMBER_BYTES * entry.blocks().size()
+                : tail;
+    }
+
+    /** So many bytes that one read gets what a lookup needs to choose its page. */
+    private static int tailBytes(String key, long size) {
+        long more = key.startsWith(FOLDER) ? size / BYTES_PER_TAIL_BYTE : 0;
+        return (int) Math.min(MAX_TAIL_BYTES, IndexFile.TAIL_BYTES + more);
+    }
+
     /**
      * Opens the file that has a key now. If it has been made again since the reader's size was
      * noted, its head is elsewhere, which is no damage.
      */
     private IndexFile open(String key, RangeReader reader) throws IOException {
         try {
-            return IndexFile.open(key, reader, cache);
+            return IndexFile.open(key, reader, cache, tailBytes(key, reader.size()));
         } catch (DamagedIndexException e) {
             RangeReader current = objects.open(key);
             if (current.size() == reader.size()) {

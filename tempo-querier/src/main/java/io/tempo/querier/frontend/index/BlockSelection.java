@@ -1,7 +1,9 @@
 package io.tempo.querier.frontend.index;
 
+import com.google.common.collect.Sets;
+
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Condition;
@@ -10,6 +12,7 @@ import io.tempo.core.index.search.IndexSearch.Window;
 import io.tempo.core.index.search.Omissions;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.model.TenantId;
 import io.tempo.querier.frontend.index.IndexedBlocks.Block;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.PlannedJob;
@@ -23,7 +26,9 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
@@ -41,12 +46,17 @@ public final class BlockSelection {
     /** Where more row groups of a file match, the condition is no search for a rare value. */
     private static final int MAX_STRIPED_ROW_GROUPS = 64;
 
+    /** The heap for each block: its choice, and its place in a file. */
+    private static final int BLOCK_BYTES = 250;
+
     private final IndexReads reads;
     private final IndexStore indexes;
     private final Window window;
     private final IdentityHashMap<BlockMeta, Choice> choices = new IdentityHashMap<>();
     private final List<IndexedBlocks> indexed = new ArrayList<>();
+    private final Set<IndexedBlocks.Source> failed = ConcurrentHashMap.newKeySet();
     private int dayFiles;
+    private int blockIndexes;
 
     /** What is to be done with a block. */
     private static final class Choice {
@@ -59,7 +69,7 @@ public final class BlockSelection {
         BitSet rowGroups;
 
         /** By row group, of those that need not be read whole. */
-        final Map<Integer, Stripes> stripes = new HashMap<>();
+        Map<Integer, Stripes> stripes = Map.of();
 
         int rowGroupCount;
         long endNanos = Long.MAX_VALUE;
@@ -98,6 +108,7 @@ public final class BlockSelection {
         this.reads = reads;
         this.indexes = indexes;
         this.window = window;
+        reads.holdSelection((long) BLOCK_BYTES * blocks.size());
         for (BlockMeta meta : blocks) {
             choices.put(meta, new Choice());
             scanned(meta, scanReason);
@@ -113,37 +124,9 @@ public final class BlockSelection {
     }
 
     /** Adds the file that the catalog names for some of the blocks. */
-    void add(IndexFile file, boolean isDayFile, List<BlockMeta> expected) {
-        add(
-                new IndexedBlocks(
-                        () -> file,
-                        file.members(),
-                        expected.stream()
-                                .map(meta -> new Block(meta, file.memberOf(meta)))
-                                .filter(block -> block.member() >= 0)
-                                .toList()));
-        dayFiles += isDayFile ? 1 : 0;
-    }
-
-    /** Adds a block's own index without opening it. It takes memory only while it is asked. */
-    void add(IndexEntry entry, BlockMeta meta) {
-        int rowGroups = Math.clamp(meta.totalRecords(), 1, IndexFile.MAX_ROW_GROUPS);
-        List<IndexFile.Member> expected =
-                List.of(
-                        new IndexFile.Member(
-                                meta.blockId(), meta.size(), meta.totalObjects(), 0, rowGroups));
-        IndexedBlocks.Source source =
-                () -> {
-                    IndexFile file = indexes.open(entry);
-                    if (!file.members().equals(expected)) {
-                        throw new IOException(entry.key() + " was made from other data");
-                    }
-                    return file;
-                };
-        add(new IndexedBlocks(source, expected, List.of(new Block(meta, 0))));
-    }
-
-    private void add(IndexedBlocks file) {
+    void add(IndexedBlocks file) {
+        dayFiles += file.isDayFile() ? 1 : 0;
+        blockIndexes += file.isDayFile() ? 0 : 1;
         for (Block block : file.blocks()) {
             Choice choice = choices.get(block.meta());
             choice.rowGroupCount = file.member(block).rowGroups();
@@ -162,31 +145,110 @@ public final class BlockSelection {
     /** Asks some files side by side, as {@link IndexReads#each}. */
     <R> List<Optional<R>> read(List<IndexedBlocks> files, FileRead<IndexedBlocks, R> read)
             throws InterruptedException {
-        return read(files, IndexedBlocks::source, read);
+        return read(files, each -> each, each -> each.source().open(), read);
     }
 
     /**
      * Runs reads of index files in parallel, one for each item; several items may name one file.
      */
     <T, R> List<Optional<R>> read(
-            List<T> items, Function<T, IndexedBlocks.Source> sourceOf, FileRead<T, R> read)
+            List<T> items,
+            Function<T, IndexedBlocks> blocksOf,
+            IndexReads.Read<T, IndexFile> open,
+            FileRead<T, R> read)
             throws InterruptedException {
         return reads.each(
                 items,
                 each -> {
-                    IndexFile file = sourceOf.apply(each).open();
+                    IndexFile file = null;
                     try {
+                        file = open.apply(each);
                         return read.apply(each, file);
                     } catch (IOException e) {
-                        throw indexes.failed(file, e);
+                        failed.add(blocksOf.apply(each).source());
+                        throw file == null ? e : indexes.failed(file, e);
                     }
                 });
     }
 
+    /** Whether a file was found missing or damaged. One that is only slow has not failed. */
+    boolean hasFailed(IndexedBlocks file) {
+        return failed.contains(file.source());
+    }
+
+    /**
+     * Lets the own indexes of some blocks take the place of their day files, from now on. What was
+     * taken away so far stays so.
+     *
+     * @return the own indexes of those blocks that are still to be scanned
+     */
+    List<IndexedBlocks> useOwnIndexes(List<IndexedBlocks> files) throws InterruptedException {
+        List<IndexedBlocks> left =
+                IndexedBlocks.only(
+                        files.stream().filter(IndexedBlocks::isDayFile).toList(), this::isScanned);
+        if (left.isEmpty()) {
+            return List.of();
+        }
+        List<Optional<List<IndexedBlocks>>> found = reads.each(left, this::ownIndexes);
+        List<IndexedBlocks> own =
+                found.stream().flatMap(Optional::stream).flatMap(List::stream).toList();
+        Set<BlockMeta> moved = Sets.newIdentityHashSet();
+        own.forEach(index -> moved.add(index.blocks().getFirst().meta()));
+        moved.forEach(meta -> scanned(meta, MAY_MATCH));
+        List<IndexedBlocks> staying = IndexedBlocks.only(indexed, meta -> !moved.contains(meta));
+        indexed.clear();
+        indexed.addAll(staying);
+        indexed.addAll(own);
+        blockIndexes += own.size();
+        return own;
+    }
+
+    private List<IndexedBlocks> ownIndexes(IndexedBlocks dayFile) {
+        String tenant = dayFile.blocks().getFirst().meta().tenantId();
+        IndexCatalog catalog = indexes.catalog(new TenantId(tenant));
+        List<IndexedBlocks> own = new ArrayList<>();
+        for (Block block : dayFile.blocks()) {
+            int rowGroups = dayFile.member(block).rowGroups();
+            catalog.blockIndex(block.meta().blockId())
+                    .map(entry -> IndexedBlocks.unopened(indexes, entry, block.meta(), rowGroups))
+                    .ifPresent(own::add);
+        }
+        return own;
+    }
+
+    /** The blocks in day files that have one of the row groups which a question keeps. */
+    List<IndexedBlocks> inDayFiles(Narrowing question) throws InterruptedException {
+        List<IndexedBlocks> files = indexed().stream().filter(IndexedBlocks::isDayFile).toList();
+        IdentityHashMap<IndexedBlocks, BitSet> before = new IdentityHashMap<>();
+        files.forEach(each -> before.put(each, rowGroups(each)));
+        List<Optional<BitSet>> kept =
+                read(
+                        files,
+                        (each, file) -> question.apply(new IndexSearch(file), before.get(each)));
+        List<IndexedBlocks> found = new ArrayList<>();
+        for (int i = 0; i < files.size(); i++) {
+            IndexedBlocks file = files.get(i);
+            BitSet rowGroups = kept.get(i).orElseGet(BitSet::new);
+            found.add(
+                    file.with(
+                            file.blocks().stream()
+                                    .filter(block -> file.hasAny(block, rowGroups))
+                                    .toList()));
+        }
+        return found;
+    }
+
     /** Takes away the row groups that have nothing in the window, or where a condition fails. */
     public void exclude(Condition condition) throws InterruptedException {
-        narrow(null, (search, rowGroups) -> search.matching(rowGroups, window, condition));
-        List<IndexedBlocks> files = condition.equals(Condition.ALWAYS) ? List.of() : indexed();
+        Narrowing matching = (search, rowGroups) -> search.matching(rowGroups, window, condition);
+        narrow(null, matching);
+        if (condition.equals(Condition.ALWAYS)) {
+            return;
+        }
+        List<IndexedBlocks> undecided =
+                inDayFiles((search, rowGroups) -> search.withLostValues(rowGroups, condition));
+        narrow(useOwnIndexes(undecided), null, matching);
+        List<IndexedBlocks> files = indexed();
         List<Optional<Map<String, BitSet>>> omitted =
                 read(files, (_, file) -> Omissions.of(file, condition));
         for (int i = 0; i < files.size(); i++) {
@@ -199,8 +261,7 @@ public final class BlockSelection {
 
     private void noteOmission(IndexedBlocks file, String field, BitSet rowGroups) {
         for (Block block : file.blocks()) {
-            IndexFile.Member member = file.member(block);
-            if (!rowGroups.get(member.firstRowGroup(), member.endRowGroup()).isEmpty()) {
+            if (file.hasAny(block, rowGroups)) {
                 scanned(block.meta(), "the index leaves out the values of " + field);
             }
         }
@@ -230,7 +291,9 @@ public final class BlockSelection {
             if (stripes.areFew()
                     && rowGroup >= member.firstRowGroup()
                     && rowGroup < member.endRowGroup()) {
-                choices.get(block.meta()).stripes.put(rowGroup - member.firstRowGroup(), stripes);
+                Choice choice = choices.get(block.meta());
+                choice.stripes = new HashMap<>(choice.stripes);
+                choice.stripes.put(rowGroup - member.firstRowGroup(), stripes);
             }
         }
     }
@@ -241,7 +304,15 @@ public final class BlockSelection {
      * @param answeredBy the part of the index that answers for them; null if they have no answer
      */
     void narrow(String answeredBy, Narrowing narrowing) throws InterruptedException {
-        List<IndexedBlocks> files = indexed();
+        narrow(indexed(), answeredBy, narrowing);
+    }
+
+    /** Takes away row groups of some files. Own indexes stand in for a day file that fails. */
+    void narrow(List<IndexedBlocks> files, String answeredBy, Narrowing narrowing)
+            throws InterruptedException {
+        if (files.isEmpty()) {
+            return;
+        }
         IdentityHashMap<IndexedBlocks, BitSet> before = new IdentityHashMap<>();
         files.forEach(each -> before.put(each, rowGroups(each)));
         List<Optional<Narrowed>> results =
@@ -255,6 +326,10 @@ public final class BlockSelection {
                                 () -> scanned(block.meta(), UNUSABLE));
             }
         }
+        narrow(
+                useOwnIndexes(files.stream().filter(this::hasFailed).toList()),
+                answeredBy,
+                narrowing);
     }
 
     private BitSet rowGroups(IndexedBlocks file) {
@@ -404,12 +479,6 @@ public final class BlockSelection {
                 excluded++;
             }
         }
-        return new IndexUse(
-                dayFiles,
-                indexed.size() - dayFiles,
-                answered,
-                excluded,
-                excludedRowGroups,
-                scanned);
+        return new IndexUse(dayFiles, blockIndexes, answered, excluded, excludedRowGroups, scanned);
     }
 }

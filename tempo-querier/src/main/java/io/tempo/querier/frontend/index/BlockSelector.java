@@ -18,13 +18,17 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.Task;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -99,7 +103,8 @@ public final class BlockSelector {
                         });
         for (int i = 0; i < blocks.size(); i++) {
             BlockMeta meta = blocks.get(i).meta();
-            files.get(i).ifPresent(file -> selection.add(file, false, List.of(meta)));
+            files.get(i)
+                    .ifPresent(file -> selection.add(IndexedBlocks.of(file, false, List.of(meta))));
         }
         return selection;
     }
@@ -131,28 +136,102 @@ public final class BlockSelector {
     private BlockSelection open(List<BlockMeta> blocks, Window window) throws InterruptedException {
         BlockSelection selection =
                 new BlockSelection(reads, indexes, blocks, window, BlockSelection.NO_INDEX);
-        List<BlockMeta> left = add(selection, wanted(blocks, catalog -> catalog));
-        add(selection, wanted(left, all -> all.without(IndexEntry::isDayFile)));
-        add(selection, early(blocks.stream().filter(selection::isUncatalogued).toList()));
+        if (blocks.stream().allMatch(IndexStore::isRecent)) {
+            add(selection, early(blocks));
+        }
+        List<BlockMeta> left =
+                add(selection, wanted(untried(blocks, selection), IndexCatalog::fileOf));
+        add(selection, wanted(left, IndexCatalog::blockIndex));
+        add(selection, early(untried(blocks, selection)));
         return selection;
     }
 
-    /** Opens files; returns the blocks of the day files that could not be opened. */
+    private static List<BlockMeta> untried(List<BlockMeta> blocks, BlockSelection selection) {
+        return blocks.stream().filter(selection::isUncatalogued).toList();
+    }
+
+    /** Work on a day file. It runs beside that on other files, and may outlast the query. */
+    @FunctionalInterface
+    public interface DayFileRead<R> {
+        /**
+         * Reads what a query needs of a file; null for no result.
+         *
+         * @param blocks the query's blocks that the file describes, by their numbers as members
+         */
+        R apply(IndexFile file, SortedMap<Integer, BlockMeta> blocks) throws IOException;
+    }
+
+    /**
+     * Reads the day files of some blocks in parallel, without opening any block's own index. A
+     * block is passed with at most one file. A file that is missing, damaged or slow has no result,
+     * and a damaged one is deleted.
+     */
+    public <R> List<R> readDayFiles(List<BlockMeta> blocks, DayFileRead<R> read)
+            throws InterruptedException {
+        List<Wanted> wanted =
+                wanted(blocks, (catalog, id) -> catalog.fileOf(id).filter(IndexEntry::isDayFile));
+        wanted.sort(Comparator.comparing(each -> each.entry.key()));
+        return reads.each(wanted, each -> read(each, read)).stream()
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private <R> R read(Wanted wanted, DayFileRead<R> read) throws IOException {
+        IndexFile file = indexes.open(wanted.entry);
+        SortedMap<Integer, BlockMeta> members = new TreeMap<>();
+        wanted.blocks.forEach(meta -> members.put(file.memberOf(meta), meta));
+        try {
+            return read.apply(file, members.tailMap(0));
+        } catch (IOException e) {
+            throw indexes.failed(file, e);
+        }
+    }
+
+    /**
+     * Opens files; returns the blocks of the day files that could not be opened. The query holds as
+     * many as its memory allows: day files first, then those that describe the most data. It opens
+     * the others for each use.
+     */
     private List<BlockMeta> add(BlockSelection selection, List<Wanted> all)
             throws InterruptedException {
+        all.sort(
+                Comparator.comparing((Wanted each) -> !each.entry.isDayFile())
+                        .thenComparingLong(
+                                each -> -each.blocks.stream().mapToLong(BlockMeta::size).sum())
+                        .thenComparing(each -> each.entry.key()));
+        record Opening(Wanted wanted, boolean isHeld) {}
+        List<Opening> openings = new ArrayList<>();
+        long bytes = 0;
+        for (Wanted each : all) {
+            bytes += IndexStore.openBytes(each.entry);
+            boolean isHeld = reads.holdHeads(bytes);
+            if (isHeld || each.entry.isDayFile()) {
+                openings.add(new Opening(each, isHeld));
+            } else {
+                BlockMeta meta = each.blocks.getFirst();
+                int rowGroups = Math.clamp(meta.totalRecords(), 1, IndexFile.MAX_ROW_GROUPS);
+                selection.add(IndexedBlocks.unopened(indexes, each.entry, meta, rowGroups));
+            }
+        }
+        List<Optional<IndexedBlocks>> files =
+                reads.each(openings, each -> open(each.wanted, each.isHeld));
         List<BlockMeta> left = new ArrayList<>();
-        List<Wanted> wanted = withinMemory(all, selection);
-        List<Optional<IndexFile>> files = reads.each(wanted, each -> indexes.open(each.entry));
-        for (int i = 0; i < wanted.size(); i++) {
-            Wanted each = wanted.get(i);
+        for (int i = 0; i < openings.size(); i++) {
+            Wanted each = openings.get(i).wanted;
             each.blocks.forEach(meta -> selection.scanned(meta, BlockSelection.UNUSABLE));
-            files.get(i)
-                    .ifPresent(file -> selection.add(file, each.entry.isDayFile(), each.blocks));
+            files.get(i).ifPresent(selection::add);
             if (files.get(i).isEmpty() && each.entry.isDayFile()) {
                 left.addAll(each.blocks);
             }
         }
         return left;
+    }
+
+    private IndexedBlocks open(Wanted wanted, boolean isHeld) throws IOException {
+        IndexedBlocks file =
+                IndexedBlocks.of(
+                        indexes.open(wanted.entry), wanted.entry.isDayFile(), wanted.blocks);
+        return isHeld ? file : file.reopened(indexes, wanted.entry);
     }
 
     private List<Wanted> early(List<BlockMeta> uncatalogued) throws InterruptedException {
@@ -169,46 +248,20 @@ public final class BlockSelector {
                 .collect(Collectors.toCollection(ArrayList::new));
     }
 
-    private List<Wanted> wanted(List<BlockMeta> blocks, UnaryOperator<IndexCatalog> usable)
+    private List<Wanted> wanted(
+            List<BlockMeta> blocks, BiFunction<IndexCatalog, UUID, Optional<IndexEntry>> fileOf)
             throws InterruptedException {
         List<String> tenants = blocks.stream().map(BlockMeta::tenantId).distinct().toList();
         List<Optional<IndexCatalog>> catalogs =
-                reads.each(tenants, tenant -> usable.apply(indexes.catalog(new TenantId(tenant))));
+                reads.each(tenants, tenant -> indexes.catalog(new TenantId(tenant)));
         // By identity, since the hash of an entry takes all its blocks.
         IdentityHashMap<IndexEntry, Wanted> byEntry = new IdentityHashMap<>();
         for (BlockMeta meta : blocks) {
             catalogs.get(tenants.indexOf(meta.tenantId()))
-                    .flatMap(catalog -> catalog.fileOf(meta.blockId()))
+                    .flatMap(catalog -> fileOf.apply(catalog, meta.blockId()))
                     .map(entry -> byEntry.computeIfAbsent(entry, Wanted::new))
                     .ifPresent(wanted -> wanted.blocks.add(meta));
         }
         return new ArrayList<>(byEntry.values());
-    }
-
-    /**
-     * The files whose heads the query holds: day files first, then those that describe the most
-     * data. The other indexes of blocks are opened for each use.
-     */
-    private List<Wanted> withinMemory(List<Wanted> wanted, BlockSelection selection) {
-        wanted.sort(
-                Comparator.comparing((Wanted each) -> !each.entry.isDayFile())
-                        .thenComparingLong(
-                                each -> -each.blocks.stream().mapToLong(BlockMeta::size).sum())
-                        .thenComparing(each -> each.entry.key()));
-        List<Wanted> kept = new ArrayList<>();
-        long bytes = 0;
-        for (Wanted each : wanted) {
-            bytes += Math.min(each.entry.size(), IndexFile.TAIL_BYTES);
-            if (reads.holdHeads(bytes)) {
-                kept.add(each);
-            } else if (!each.entry.isDayFile()) {
-                selection.add(each.entry, each.blocks.getFirst());
-            } else {
-                for (BlockMeta meta : each.blocks) {
-                    selection.scanned(meta, "the query has no memory for more index files");
-                }
-            }
-        }
-        return kept;
     }
 }

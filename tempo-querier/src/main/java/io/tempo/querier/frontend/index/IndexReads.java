@@ -37,6 +37,7 @@ public final class IndexReads implements AutoCloseable {
     private final long maxHeadBytes;
     private final Runnable check;
     private long headBytes;
+    private long selectionBytes;
 
     /** Work on one item that may read from the store. It may outlast the query. */
     @FunctionalInterface
@@ -65,9 +66,17 @@ public final class IndexReads implements AutoCloseable {
     boolean holdHeads(long bytes) {
         if (bytes > headBytes && bytes <= maxHeadBytes) {
             headBytes = bytes;
-            heads.force(bytes);
+            heads.force(headBytes + selectionBytes);
         }
         return bytes <= maxHeadBytes;
+    }
+
+    /** Counts what a selection notes about its blocks. */
+    void holdSelection(long bytes) {
+        if (bytes > selectionBytes) {
+            selectionBytes = bytes;
+            heads.force(headBytes + selectionBytes);
+        }
     }
 
     @Override

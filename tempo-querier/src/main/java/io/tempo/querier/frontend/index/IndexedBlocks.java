@@ -1,19 +1,32 @@
 package io.tempo.querier.frontend.index;
 
+import com.google.common.collect.Sets;
+
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.file.IndexFile;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
  * An index file, and those of its blocks that a query covers.
  *
  * @param source gives the file. A query that cannot hold all its files opens them for each use
+ * @param openBytes the heap that it takes to open the file; 0 if the query holds it
  */
-record IndexedBlocks(Source source, List<IndexFile.Member> members, List<Block> blocks) {
+record IndexedBlocks(
+        Source source,
+        boolean isDayFile,
+        long openBytes,
+        List<IndexFile.Member> members,
+        List<Block> blocks) {
 
     @FunctionalInterface
     interface Source {
@@ -23,8 +36,58 @@ record IndexedBlocks(Source source, List<IndexFile.Member> members, List<Block> 
     /** A block, and its number among the file's members. */
     record Block(BlockMeta meta, int member) {}
 
+    /** A file that the query holds, with those of some blocks that it describes. */
+    static IndexedBlocks of(IndexFile file, boolean isDayFile, List<BlockMeta> expected) {
+        return new IndexedBlocks(
+                () -> file,
+                isDayFile,
+                0,
+                file.members(),
+                expected.stream()
+                        .map(meta -> new Block(meta, file.memberOf(meta)))
+                        .filter(block -> block.member() >= 0)
+                        .toList());
+    }
+
+    /** A block's own index, which takes memory only while it is asked. */
+    static IndexedBlocks unopened(
+            IndexStore indexes, IndexEntry entry, BlockMeta meta, int rowGroups) {
+        List<IndexFile.Member> expected =
+                List.of(
+                        new IndexFile.Member(
+                                meta.blockId(), meta.size(), meta.totalObjects(), 0, rowGroups));
+        return new IndexedBlocks(null, false, 0, expected, List.of(new Block(meta, 0)))
+                .reopened(indexes, entry);
+    }
+
+    /** These blocks with a file that is opened for each use. */
+    IndexedBlocks reopened(IndexStore indexes, IndexEntry entry) {
+        // The source must not refer to this record, which may hold the file.
+        List<IndexFile.Member> expected = members;
+        Source opening =
+                () -> {
+                    IndexFile file = indexes.open(entry);
+                    if (!file.members().equals(expected)) {
+                        throw new IOException(entry.key() + " was made from other data");
+                    }
+                    return file;
+                };
+        return new IndexedBlocks(opening, isDayFile, IndexStore.openBytes(entry), members, blocks);
+    }
+
+    /** The same file with other blocks. */
+    IndexedBlocks with(List<Block> others) {
+        return new IndexedBlocks(source, isDayFile, openBytes, members, others);
+    }
+
     IndexFile.Member member(Block block) {
         return members.get(block.member);
+    }
+
+    /** Whether a block has one of some row groups of the file. */
+    boolean hasAny(Block block, BitSet rowGroups) {
+        int next = rowGroups.nextSetBit(member(block).firstRowGroup());
+        return next >= 0 && next < member(block).endRowGroup();
     }
 
     /** The files that have wanted blocks, each with only these. */
@@ -34,9 +97,27 @@ record IndexedBlocks(Source source, List<IndexFile.Member> members, List<Block> 
             List<Block> blocks =
                     file.blocks.stream().filter(block -> wanted.test(block.meta())).toList();
             if (!blocks.isEmpty()) {
-                left.add(new IndexedBlocks(file.source, file.members, blocks));
+                left.add(file.with(blocks));
             }
         }
         return left;
+    }
+
+    /** Up to so many blocks of some files, spread evenly over time. */
+    static Set<BlockMeta> spread(List<IndexedBlocks> files, int most) {
+        List<BlockMeta> byTime =
+                files.stream()
+                        .flatMap(file -> file.blocks().stream())
+                        .map(Block::meta)
+                        .sorted(
+                                Comparator.comparingLong(BlockMeta::endNanos)
+                                        .thenComparing(BlockMeta::blockId))
+                        .toList();
+        Set<BlockMeta> chosen = Sets.newIdentityHashSet();
+        long count = Math.min(most, byTime.size());
+        for (long i = 0; i < count; i++) {
+            chosen.add(byTime.get((int) ((2 * i + 1) * byTime.size() / (2 * count))));
+        }
+        return chosen;
     }
 }

@@ -1,11 +1,15 @@
 package io.tempo.querier.frontend.index;
 
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.querier.frontend.index.BlockSelection.Narrowing;
 import io.tempo.querier.job.SpanFilter;
 
 import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Takes tag names and values from summaries. A summary answers for the row groups that lie wholly
@@ -13,6 +17,9 @@ import java.util.BitSet;
  */
 public final class IndexedTags {
     private static final String SUMMARY = "summary";
+
+    /** The most blocks whose own index is asked for the values that their day file lacks. */
+    private static final int MAX_OWN_INDEXES = 500;
 
     private IndexedTags() {}
 
@@ -23,7 +30,9 @@ public final class IndexedTags {
                 selection,
                 filter,
                 (search, rowGroups) -> search.collect(rowGroups, names),
-                (search, rowGroups) -> search.withOtherThan(rowGroups, names));
+                (search, rowGroups) -> search.withOtherThan(rowGroups, names),
+                IndexSearch::withLostNames,
+                Integer.MAX_VALUE);
     }
 
     /** Adds the tag values that indexes have, and takes those row groups out of the selection. */
@@ -33,12 +42,22 @@ public final class IndexedTags {
                 selection,
                 filter,
                 (search, rowGroups) -> search.collect(rowGroups, values),
-                (search, rowGroups) -> search.withOtherThan(rowGroups, values));
+                (search, rowGroups) -> search.withOtherThan(rowGroups, values),
+                (search, rowGroups) -> search.withLostValues(rowGroups, values),
+                MAX_OWN_INDEXES);
     }
 
     private static void collect(
-            BlockSelection selection, SpanFilter filter, Narrowing collected, Narrowing withOthers)
+            BlockSelection selection,
+            SpanFilter filter,
+            Narrowing collected,
+            Narrowing withOthers,
+            Narrowing lost,
+            int maxOwnIndexes)
             throws InterruptedException {
+        List<IndexedBlocks> lacking = selection.inDayFiles(lost);
+        Set<BlockMeta> asked = IndexedBlocks.spread(lacking, maxOwnIndexes);
+        selection.useOwnIndexes(IndexedBlocks.only(lacking, asked::contains));
         // A summary does not know which spans have which values.
         if (filter == SpanFilter.ALL) {
             selection.narrow(

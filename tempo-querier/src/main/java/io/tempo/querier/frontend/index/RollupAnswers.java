@@ -1,10 +1,8 @@
 package io.tempo.querier.frontend.index;
 
-import com.google.common.collect.Lists;
-import com.google.common.collect.Sets;
-
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.index.rollup.RollupQuery;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.memory.Purpose;
@@ -17,20 +15,20 @@ import io.tempo.querier.frontend.index.IndexedBlocks.Block;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Answers metrics queries from the rollups of blocks, which then get no job. */
 public final class RollupAnswers {
 
     private static final String TOO_COARSE = "the rollup lacks the resolution or a field";
 
-    /** Their heads and directories are in memory together. */
-    private static final int FILES_AT_A_TIME = 128;
+    /** Files that are asked together and that the query does not hold take at most this heap. */
+    private static final int MAX_OPEN_BYTES = 8 << 20;
 
     /** At most so many blocks are scanned only because their rollups have too few exemplars. */
     private static final int MAX_SCANS_FOR_EXEMPLARS = 4;
@@ -49,19 +47,7 @@ public final class RollupAnswers {
 
     /** Leaves out a few blocks that are spread evenly over time; their scans give exemplars. */
     private static List<IndexedBlocks> withoutScansForExemplars(List<IndexedBlocks> files) {
-        List<BlockMeta> byTime =
-                files.stream()
-                        .flatMap(file -> file.blocks().stream())
-                        .map(Block::meta)
-                        .sorted(
-                                Comparator.comparingLong(BlockMeta::endNanos)
-                                        .thenComparing(BlockMeta::blockId))
-                        .toList();
-        Set<BlockMeta> scanned = Sets.newIdentityHashSet();
-        int scans = Math.min(MAX_SCANS_FOR_EXEMPLARS, byTime.size());
-        for (int i = 0; i < scans; i++) {
-            scanned.add(byTime.get((2 * i + 1) * byTime.size() / (2 * scans)));
-        }
+        Set<BlockMeta> scanned = IndexedBlocks.spread(files, MAX_SCANS_FOR_EXEMPLARS);
         return IndexedBlocks.only(files, block -> !scanned.contains(block));
     }
 
@@ -71,19 +57,49 @@ public final class RollupAnswers {
             List<IndexedBlocks> files,
             PartialSeries all)
             throws InterruptedException {
-        for (List<IndexedBlocks> some : Lists.partition(files, FILES_AT_A_TIME)) {
-            addTogether(query, selection, some, all);
+        Set<IndexedBlocks.Source> withoutSections = ConcurrentHashMap.newKeySet();
+        for (int from = 0; from < files.size(); ) {
+            int to = from;
+            long bytes = 0;
+            while (to < files.size() && bytes < MAX_OPEN_BYTES) {
+                bytes += files.get(to++).openBytes();
+            }
+            try (Reservation open = selection.account().reserve(Purpose.LOOKUP)) {
+                open.force(bytes);
+                addTogether(query, selection, files.subList(from, to), all, withoutSections);
+            }
+            from = to;
+        }
+        List<IndexedBlocks> own =
+                selection.useOwnIndexes(
+                        files.stream()
+                                .filter(
+                                        f ->
+                                                selection.hasFailed(f)
+                                                        || withoutSections.contains(f.source()))
+                                .toList());
+        if (!own.isEmpty()) {
+            add(query, selection, own, all);
         }
     }
 
+    /** Notes in {@code withoutSections} the files that have less than their blocks' indexes. */
     private static void addTogether(
             RollupQuery query,
             BlockSelection selection,
             List<IndexedBlocks> files,
-            PartialSeries all)
+            PartialSeries all,
+            Set<IndexedBlocks.Source> withoutSections)
             throws InterruptedException {
         List<Optional<List<Work>>> planned =
-                selection.read(files, (blocks, file) -> plan(query, blocks, file));
+                selection.read(
+                        files,
+                        (blocks, file) -> {
+                            if (!RollupPart.isWholeIn(file)) {
+                                withoutSections.add(blocks.source());
+                            }
+                            return plan(query, blocks, file);
+                        });
         // Batch by batch, so that a long query shows progress and is not given up as hanging.
         List<Work> work = planned.stream().flatMap(Optional::stream).flatMap(List::stream).toList();
         Sum sum = new Sum(all);
@@ -92,7 +108,8 @@ public final class RollupAnswers {
             outcomes =
                     selection.read(
                             work,
-                            each -> each::file,
+                            Work::blocks,
+                            Work::file,
                             (each, _) -> read(each, sum, selection.account()));
         } finally {
             sum.close();

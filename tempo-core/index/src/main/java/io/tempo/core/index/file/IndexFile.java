@@ -28,7 +28,6 @@ public final class IndexFile implements Weighed {
     public static final int MAX_ROW_GROUPS = 1 << 16;
 
     private static final int MEMBER_BYTES = 160;
-    private static final int PAGE_BYTES = 40;
 
     private final String key;
     private final RangeReader reader;
@@ -94,11 +93,17 @@ public final class IndexFile implements Weighed {
     /** Reads the head, with one read unless the head is larger than {@link #TAIL_BYTES}. */
     public static IndexFile open(String key, RangeReader reader, IndexCache cache)
             throws IOException {
+        return open(key, reader, cache, TAIL_BYTES);
+    }
+
+    /** As {@link #open(String, RangeReader, IndexCache)}, with another length of the first read. */
+    public static IndexFile open(String key, RangeReader reader, IndexCache cache, int tailBytes)
+            throws IOException {
         long size = reader.size();
         if (size < IndexHead.TRAILER_BYTES) {
             throw new DamagedIndexException(key, "it has only " + size + " bytes");
         }
-        int tailLength = (int) Math.min(size, TAIL_BYTES);
+        int tailLength = (int) Math.min(size, tailBytes);
         ByteBuffer tail = read(key, reader, size - tailLength, tailLength);
         int trailerAt = tailLength - IndexHead.TRAILER_BYTES;
         PageInput trailer = new PageInput(tail.slice(trailerAt, IndexHead.TRAILER_BYTES));
@@ -214,6 +219,15 @@ public final class IndexFile implements Weighed {
         return head.parts().get(part).get(page).length();
     }
 
+    /** The bytes that the pages from one to before another take in the file. */
+    public long bytes(String part, int from, int to) {
+        long bytes = 0;
+        for (int page = from; page < to; page++) {
+            bytes += pageBytes(part, page);
+        }
+        return bytes;
+    }
+
     private List<StoredPage> stored(String part, int from, int to) throws IOException {
         if (from >= to) {
             return List.of();
@@ -303,7 +317,9 @@ public final class IndexFile implements Weighed {
     @Override
     public long memoryBytes() {
         long pages = head.parts().values().stream().mapToLong(List::size).sum();
-        return tail.capacity() + (long) MEMBER_BYTES * members().size() + PAGE_BYTES * pages;
+        return tail.capacity()
+                + (long) MEMBER_BYTES * members().size()
+                + PageList.PAGE_BYTES * pages;
     }
 
     private PageKey pageKey(String part, int page, Class<?> type) {

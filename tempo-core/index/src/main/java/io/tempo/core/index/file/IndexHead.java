@@ -83,18 +83,8 @@ record IndexHead(List<Member> members, Map<String, List<IndexPage>> parts) {
         }
         Map<String, List<IndexPage>> parts = new LinkedHashMap<>();
         for (int count = in.readCount(); count > 0; count--) {
-            parts.put(in.readText(), decodePages(in, pagesEnd));
+            parts.put(in.readText(), new PageList(in, pagesEnd));
         }
         return new IndexHead(List.copyOf(members), parts);
-    }
-
-    private static List<IndexPage> decodePages(PageInput in, long pagesEnd) throws IOException {
-        List<IndexPage> pages = new ArrayList<>();
-        long end = 0;
-        for (int count = in.readCount(); count > 0; count--) {
-            pages.add(IndexPage.read(in, end, pagesEnd));
-            end = pages.getLast().end();
-        }
-        return pages;
     }
 }

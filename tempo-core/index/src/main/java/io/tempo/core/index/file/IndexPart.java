@@ -29,6 +29,18 @@ public interface IndexPart {
      */
     void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes) throws IOException;
 
+    /**
+     * As {@link #merge}, for a group of large blocks. Where the part leaves out what the blocks'
+     * own indexes have, it must tell queries so.
+     *
+     * @param spareBytes what the file may take beside its value index
+     */
+    default void mergeGroup(
+            List<IndexFile> blocks, IndexWriter out, long memoryBytes, long spareBytes)
+            throws IOException {
+        merge(blocks, out, memoryBytes);
+    }
+
     /** Passes a row group to builders. Each attribute is decoded once, and released afterwards. */
     static void addRowGroup(List<Builder> builders, int rowGroup, TraceTable table, IndexWriter out)
             throws IOException {

@@ -48,6 +48,18 @@ public final class IndexWriter {
         this.cancelled = cancelled;
     }
 
+    /** Throws {@link CancellationException} if the work was cancelled, as each write does. */
+    public void checkCancelled() {
+        if (cancelled.getAsBoolean()) {
+            throw new CancellationException("indexing was cancelled");
+        }
+    }
+
+    /** The bytes that were written so far. */
+    public long size() {
+        return size;
+    }
+
     /** Offers what a part has left of its share of the current row group to a later part. */
     public void offerUnused(long bytes) {
         unusedBytes = Math.max(0, bytes);
@@ -117,9 +129,7 @@ public final class IndexWriter {
     /** Writes a page that the head does not list: another page has to say where it is. */
     public IndexPage append(StoredPage stored) throws IOException {
         int rawLength = stored.rawLength();
-        if (cancelled.getAsBoolean()) {
-            throw new CancellationException("indexing was cancelled");
-        }
+        checkCancelled();
         if (rawLength > IndexHead.MAX_PAGE_BYTES) {
             throw new IOException(
                     "an index page has %d bytes, expected at most %d"

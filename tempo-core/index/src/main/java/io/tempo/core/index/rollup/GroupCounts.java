@@ -42,8 +42,8 @@ final class GroupCounts {
     }
 
     /** Adds encoded counts of the same layer. */
-    void add(byte[] encoded) throws IOException {
-        for (Reader in = new Reader(ByteBuffer.wrap(encoded)); in.next(); ) {
+    void add(ByteBuffer encoded) throws IOException {
+        for (Reader in = new Reader(encoded); in.next(); ) {
             add(in.cell, in.bin, in.count);
         }
     }

@@ -54,6 +54,20 @@ final class Groups {
         return tierStart[tier];
     }
 
+    /** The values of a group, as {@link TierBuilder#group} takes them. */
+    Object[] valuesOf(int group) {
+        Object[] all = new Object[values.length];
+        for (int d = 0; d < all.length; d++) {
+            long value = values[d][group];
+            if (view.dimensions.get(d).type() != Dimension.Type.TEXT) {
+                all[d] = value;
+            } else if (value > 0) {
+                all[d] = texts.text((int) value - 1);
+            }
+        }
+        return all;
+    }
+
     /** One row for each group; conditions are attributes with their {@link Dimension#key}. */
     TraceTable table() {
         return table;

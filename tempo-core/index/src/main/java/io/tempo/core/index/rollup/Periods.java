@@ -174,12 +174,7 @@ final class Periods {
                                 (cell.best.startNanos() - 1) / Layer.HOUR_NANOS, _ -> new Totals())
                         .add(cell.totals);
             }
-            out.writeVarint(hours.size());
-            hours.forEach(
-                    (hour, totals) -> {
-                        out.writeVarint(hour);
-                        totals.write(out);
-                    });
+            Totals.write(hours, out);
         }
         return out.toByteArray();
     }

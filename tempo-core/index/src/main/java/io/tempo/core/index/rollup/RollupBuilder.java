@@ -131,11 +131,8 @@ final class RollupBuilder implements IndexPart.Builder {
 
     private static boolean replaces(
             RollupSection one, RollupSection other, Map<RollupSection, byte[]> pages) {
-        return one instanceof RollupSection.OfCounts finer
-                && other instanceof RollupSection.OfCounts coarser
-                && finer.view() == coarser.view()
-                && finer.tier() == coarser.tier()
-                && finer.layer().covers(coarser.layer())
+        return one instanceof RollupSection.OfCounts
+                && RollupSection.follows(other, one)
                 && pages.get(one).length < (long) LEAST_GAIN * pages.get(other).length;
     }
 }

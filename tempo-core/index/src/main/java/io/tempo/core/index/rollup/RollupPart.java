@@ -25,11 +25,18 @@ public final class RollupPart implements IndexPart {
     /** Creates the part; it has no state. */
     public RollupPart() {}
 
-    /** The number of a page of {@link #SECTIONS}; -1 if the file has none for the section. */
-    static int page(IndexFile file, int member, RollupSection section) {
-        int number = RollupSection.number(section);
-        int page = number * file.members().size() + member;
-        return number < 0 || page >= file.pageCount(SECTIONS) ? -1 : page;
+    /** Whether a day file was written by {@link #mergeGroup}. */
+    public static boolean isSummedIn(IndexFile file) {
+        return Sums.areIn(file);
+    }
+
+    /**
+     * Whether a day file has the whole rollups of its members. If not, their own indexes have more.
+     *
+     * @throws IOException if the file is missing or damaged
+     */
+    public static boolean isWholeIn(IndexFile file) throws IOException {
+        return Sums.of(file).hasAllSections();
     }
 
     static boolean isIn(IndexFile file) {
@@ -49,32 +56,58 @@ public final class RollupPart implements IndexPart {
     @Override
     public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
             throws IOException {
-        for (int from = 0; from < RollupSection.ALL.size(); ) {
+        copy(blocks, RollupSection.ALL.size(), out, memoryBytes);
+        for (IndexFile block : blocks) {
+            out.headPage(DIRECTORIES, directory(block));
+        }
+    }
+
+    /** The sums come first. The members' sections get the rest, in the order of importance. */
+    @Override
+    public void mergeGroup(
+            List<IndexFile> blocks, IndexWriter out, long memoryBytes, long spareBytes)
+            throws IOException {
+        long start = out.size();
+        List<Sums.Run> runs =
+                new SumsBuilder(blocks, Math.min(spareBytes, memoryBytes / 2), out::checkCancelled)
+                        .write(out);
+        long room = spareBytes - (out.size() - start);
+        for (IndexFile block : blocks) {
+            room -= block.bytes(DIRECTORIES, 0, block.pageCount(DIRECTORIES));
+        }
+        int sections = RollupSection.ALL.size();
+        while (sections > 0 && bytes(blocks, 0, sections) > room) {
+            sections--;
+        }
+        copy(blocks, sections, out, memoryBytes);
+        for (IndexFile block : blocks) {
+            out.page(DIRECTORIES, directory(block));
+        }
+        out.headPage(Sums.PART, new Sums(runs, sections == RollupSection.ALL.size()).encode());
+    }
+
+    private static byte[] directory(IndexFile block) throws IOException {
+        return isIn(block) ? content(block.page(DIRECTORIES, 0)) : new byte[0];
+    }
+
+    /** Copies the first sections of each block. */
+    private static void copy(
+            List<IndexFile> blocks, int sections, IndexWriter out, long memoryBytes)
+            throws IOException {
+        for (int from = 0; from < sections; ) {
             int to = from + 1;
-            while (to < RollupSection.ALL.size()
-                    && bytes(blocks, from, to + 1) <= memoryBytes / 2) {
+            while (to < sections && bytes(blocks, from, to + 1) <= memoryBytes / 2) {
                 to++;
             }
             copy(blocks, from, to, out);
             from = to;
         }
-        for (IndexFile block : blocks) {
-            out.headPage(
-                    DIRECTORIES, isIn(block) ? content(block.page(DIRECTORIES, 0)) : new byte[0]);
-        }
-    }
-
-    /** The stored bytes of the pages of {@link #SECTIONS} from one to before another. */
-    static long bytes(IndexFile file, int from, int to) {
-        long bytes = 0;
-        for (int page = from; page < to; page++) {
-            bytes += file.pageBytes(SECTIONS, page);
-        }
-        return bytes;
     }
 
     private static long bytes(List<IndexFile> blocks, int from, int to) {
-        return blocks.stream().mapToLong(block -> bytes(block, from, end(block, from, to))).sum();
+        return blocks.stream()
+                .mapToLong(block -> block.bytes(SECTIONS, from, end(block, from, to)))
+                .sum();
     }
 
     /** The end of those of some sections that the index of a block has. */
@@ -100,7 +133,7 @@ public final class RollupPart implements IndexPart {
         }
     }
 
-    private static byte[] content(ByteBuffer page) {
+    static byte[] content(ByteBuffer page) {
         byte[] bytes = new byte[page.remaining()];
         page.duplicate().get(bytes);
         return bytes;

@@ -1,9 +1,8 @@
 package io.tempo.core.index.rollup;
 
-import static io.tempo.core.index.rollup.RollupPart.DIRECTORIES;
-import static io.tempo.core.index.rollup.RollupPart.SECTIONS;
 
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.rollup.RollupRead.Use;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.traceql.metrics.Aggregation;
@@ -16,7 +15,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,14 +22,8 @@ import java.util.Optional;
 /** A metrics query that rollups can answer. Immutable; thread-safe. */
 public final class RollupQuery {
 
-    /** A bucket sends about this much in the time that one more read takes. */
-    private static final int BYTES_WORTH_A_READ = 512 << 10;
-
-    /** Larger reads would push everything else out of the cache. */
-    private static final int MAX_CACHED_BYTES = 2 << 20;
-
-    /** A batch ends with the block that takes it beyond this. */
-    private static final int BATCH_BYTES = 4 << 20;
+    /** A batch ends with the rollup that takes it beyond this. */
+    private static final int BATCH_BYTES = Rollups.READ_BYTES;
 
     private final MetricsPlan plan;
     private final List<ViewQuery> functions;
@@ -83,33 +75,83 @@ public final class RollupQuery {
         if (members.isEmpty() || !RollupPart.isIn(file)) {
             return batches;
         }
-        file.prefetch(DIRECTORIES, members.nextSetBit(0), members.length());
-        for (int m = members.nextSetBit(0); m >= 0; m = members.nextSetBit(m + 1)) {
-            Optional<List<RollupRead>> readings = readings(file, m);
-            if (readings.isPresent()) {
-                if (batches.isEmpty() || batches.getLast().neededBytes > BATCH_BYTES) {
-                    batches.add(new Batch(file));
-                }
-                batches.getLast().add(m, readings.get());
-            }
+        BitSet left = (BitSet) members.clone();
+        BitSet withExemplars = new BitSet();
+        // On a short axis, exemplars lie closer together than those of a sum.
+        if (functions.stream().allMatch(f -> !f.hasExemplars() || f.exemplars().isAligned())) {
+            planSums(file, left, withExemplars, batches);
+        }
+        Rollups own = Rollups.ofMembers(file);
+        own.prefetchDirectories(left);
+        for (int m = left.nextSetBit(0); m >= 0; m = left.nextSetBit(m + 1)) {
+            add(own, new Source(m, m, m + 1, withExemplars.get(m) ? Use.COUNTS : Use.ALL), batches);
         }
         return batches;
     }
 
-    /** One for each function, or none at all if the block has no spans on the axis. */
-    private Optional<List<RollupRead>> readings(IndexFile file, int member) throws IOException {
-        if (file.pageBytes(DIRECTORIES, member) == 0
-                || (plan.extrapolates() && mayHaveThresholds(file, member))) {
+    /**
+     * Plans the reads of the longest sums that fit, and takes their members out of a set.
+     *
+     * @param withExemplars gets the members whose exemplars a sum gives, although its counts do not
+     *     fit. Their own exemplars are many times larger than their counts
+     */
+    private void planSums(IndexFile file, BitSet left, BitSet withExemplars, List<Batch> batches)
+            throws IOException {
+        Sums sums = Sums.of(file);
+        Rollups rollups = sums.rollups(file);
+        List<Sums.Run> runs = sums.runs();
+        int lastLevel = runs.isEmpty() ? -1 : runs.getLast().level();
+        for (int level = 0; level <= lastLevel; level++) {
+            BitSet usable = new BitSet();
+            for (int s = 0; s < runs.size(); s++) {
+                usable.set(s, runs.get(s).level() == level && runs.get(s).isWithin(left));
+            }
+            rollups.prefetchDirectories(usable);
+            for (int s = usable.nextSetBit(0); s >= 0; s = usable.nextSetBit(s + 1)) {
+                int from = runs.get(s).from();
+                int to = runs.get(s).to();
+                if (add(rollups, new Source(s, from, to, Use.ALL), batches)) {
+                    left.clear(from, to);
+                } else if (level == lastLevel
+                        && functions.stream().anyMatch(ViewQuery::hasExemplars)
+                        && add(rollups, new Source(s, from, to, Use.EXEMPLARS), batches)) {
+                    withExemplars.set(from, to);
+                }
+            }
+        }
+    }
+
+    /** A rollup by its number, and the members that it describes, from one to before another. */
+    private record Source(int number, int from, int to, Use use) {}
+
+    /** Adds a rollup to the batches; false if it cannot answer. */
+    private boolean add(Rollups rollups, Source source, List<Batch> batches) throws IOException {
+        Optional<List<RollupRead>> readings = readings(rollups, source);
+        if (readings.isPresent()) {
+            if (batches.isEmpty()
+                    || !batches.getLast().rollups.equals(rollups)
+                    || batches.getLast().neededBytes > BATCH_BYTES) {
+                batches.add(new Batch(rollups));
+            }
+            batches.getLast().add(source, readings.get());
+        }
+        return readings.isPresent();
+    }
+
+    /** One for each function, or none at all if the rollup has no spans on the axis. */
+    private Optional<List<RollupRead>> readings(Rollups rollups, Source source) throws IOException {
+        if (!rollups.has(source.number)
+                || (plan.extrapolates() && mayHaveThresholds(rollups.file(), source))) {
             return Optional.empty();
         }
-        Directory directory = file.decoded(DIRECTORIES, member, Directory.class, Directory::decode);
+        Directory directory = rollups.directory(source.number);
         TimeAxis axis = plan.request().axis();
         if (!directory.timeline().overlaps(axis.startNanos(), axis.endNanos())) {
             return Optional.of(List.of());
         }
         List<RollupRead> readings = new ArrayList<>();
         for (ViewQuery function : functions) {
-            RollupRead.plan(function, axis, file, member, directory)
+            RollupRead.plan(function, axis, rollups, source.number, directory, source.use)
                     .filter(reading -> !needsExemplars || !reading.lacksExemplars())
                     .ifPresent(readings::add);
         }
@@ -119,41 +161,45 @@ public final class RollupQuery {
     }
 
     /** A rollup counts each span once. */
-    private static boolean mayHaveThresholds(IndexFile file, int member) throws IOException {
-        IndexFile.Member block = file.members().get(member);
+    private static boolean mayHaveThresholds(IndexFile file, Source source) throws IOException {
         BitSet rowGroups = new BitSet();
-        rowGroups.set(block.firstRowGroup(), block.endRowGroup());
+        rowGroups.set(
+                file.members().get(source.from).firstRowGroup(),
+                file.members().get(source.to - 1).endRowGroup());
         return !new IndexSearch(file)
                 .matching(rowGroups, IndexSearch.Window.NONE, new Condition.HasThreshold())
                 .isEmpty();
     }
 
-    /** Blocks of one file whose pages are in memory together. For one thread. */
+    /**
+     * Rollups of one file whose pages are in memory together. It does not hold their directories,
+     * since a query may have planned thousands. For one thread.
+     */
     public final class Batch {
-        private final IndexFile file;
-        private final List<Member> members = new ArrayList<>();
+        private final Rollups rollups;
+        private final List<Source> sources = new ArrayList<>();
         private final BitSet needed = new BitSet();
         private long neededBytes;
 
-        private record Member(int number, List<RollupRead> readings) {}
-
-        private Batch(IndexFile file) {
-            this.file = file;
+        private Batch(Rollups rollups) {
+            this.rollups = rollups;
         }
 
-        private void add(int member, List<RollupRead> readings) {
-            members.add(new Member(member, readings));
+        private void add(Source source, List<RollupRead> readings) {
+            sources.add(source);
             for (RollupRead reading : readings) {
                 for (int page : reading.pages()) {
-                    neededBytes += needed.get(page) ? 0 : file.pageBytes(SECTIONS, page);
-                    needed.set(page);
+                    if (!needed.get(page)) {
+                        neededBytes += rollups.file().pageBytes(rollups.sections(), page);
+                        needed.set(page);
+                    }
                 }
             }
         }
 
         /** Heap bytes that {@link #read} takes beside the series, about. */
         public long memoryBytes() {
-            return 2 * (neededBytes + BYTES_WORTH_A_READ);
+            return 2 * (neededBytes + Rollups.BYTES_WORTH_A_READ);
         }
 
         /**
@@ -163,55 +209,34 @@ public final class RollupQuery {
          * @throws io.tempo.core.traceql.metrics.SeriesLimitException as a scan does
          */
         public Answer read() throws IOException {
-            Map<Integer, ByteBuffer> pages = readPages();
+            Map<Integer, ByteBuffer> pages = rollups.read(needed, true);
+            BitSet numbers = new BitSet();
+            sources.forEach(source -> numbers.set(source.number));
+            rollups.prefetchDirectories(numbers);
             PartialSeries series = plan.empty();
             List<SeriesInput> inputs = new ArrayList<>();
             for (int f = 0; f < functions.size(); f++) {
                 inputs.add(series.input(f, (int) Math.min(neededBytes, BATCH_BYTES)));
             }
             BitSet answered = new BitSet();
-            for (Member member : members) {
+            for (Source source : sources) {
+                List<RollupRead> readings = readings(rollups, source).orElseThrow();
+                // No block of a sum is scanned for the sake of an exemplar.
+                boolean takesAny =
+                        !needsExemplars || source.use != Use.ALL || source.to - source.from > 1;
                 boolean suffices = true;
-                for (RollupRead reading : member.readings) {
-                    suffices &= reading.chooseExemplars(pages) || !needsExemplars;
+                for (RollupRead reading : readings) {
+                    suffices &= reading.chooseExemplars(pages) || takesAny;
                 }
-                for (int f = 0; suffices && f < member.readings.size(); f++) {
-                    member.readings.get(f).addTo(inputs.get(f), pages);
+                for (int f = 0; suffices && f < readings.size(); f++) {
+                    readings.get(f).addTo(inputs.get(f), pages);
                 }
-                answered.set(member.number, suffices);
+                if (suffices && source.use != Use.EXEMPLARS) {
+                    answered.set(source.from, source.to);
+                }
             }
             inputs.forEach(SeriesInput::finish);
             return new Answer(series, answered);
-        }
-
-        /** Pages that are near each other are read together. */
-        private Map<Integer, ByteBuffer> readPages() throws IOException {
-            Map<Integer, ByteBuffer> pages = new HashMap<>();
-            for (int from = needed.nextSetBit(0); from >= 0; ) {
-                int to = from + 1;
-                int next = needed.nextSetBit(to);
-                while (next >= 0
-                        && RollupPart.bytes(file, to, next) <= BYTES_WORTH_A_READ
-                        && RollupPart.bytes(file, from, next) <= BATCH_BYTES) {
-                    to = next + 1;
-                    next = needed.nextSetBit(to);
-                }
-                read(from, to, pages);
-                from = next;
-            }
-            return pages;
-        }
-
-        private void read(int from, int to, Map<Integer, ByteBuffer> pages) throws IOException {
-            List<ByteBuffer> uncached = null;
-            if (RollupPart.bytes(file, from, to) <= MAX_CACHED_BYTES) {
-                file.prefetch(SECTIONS, from, to);
-            } else {
-                uncached = file.pages(SECTIONS, from, to);
-            }
-            for (int p = from; p >= 0 && p < to; p = needed.nextSetBit(p + 1)) {
-                pages.put(p, uncached == null ? file.page(SECTIONS, p) : uncached.get(p - from));
-            }
         }
     }
 }

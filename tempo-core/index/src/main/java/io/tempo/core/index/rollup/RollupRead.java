@@ -1,6 +1,5 @@
 package io.tempo.core.index.rollup;
 
-import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.rows.Filters;
 import io.tempo.core.traceql.engine.Bits;
@@ -20,7 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntUnaryOperator;
 
-/** What one function of a query takes from the rollup of one block. For one thread. */
+/** What one function of a query takes from a rollup or a sum. For one thread. */
 final class RollupRead {
 
     /** At least one in so many of a block's slots must get an exemplar. */
@@ -48,9 +47,21 @@ final class RollupRead {
         this.selected = evaluation.candidates();
     }
 
+    /** What is taken from a rollup. */
+    enum Use {
+        ALL,
+        COUNTS,
+        EXEMPLARS
+    }
+
     /** Chooses the smallest sections that give the exact values; empty if some are missing. */
     static Optional<RollupRead> plan(
-            ViewQuery query, TimeAxis axis, IndexFile file, int member, Directory directory) {
+            ViewQuery query,
+            TimeAxis axis,
+            Rollups rollups,
+            int number,
+            Directory directory,
+            Use use) {
         Groups groups = directory.views().get(query.view());
         if (groups == null) {
             return Optional.empty();
@@ -65,11 +76,14 @@ final class RollupRead {
             }
             List<RollupSection> candidates =
                     List.of(new RollupSection.OfExemplars(query.view(), tier));
-            if (!reading.needSmallest(reading.sources(tier), file, member)) {
+            if (use != Use.EXEMPLARS
+                    && !reading.needSmallest(reading.sources(tier), rollups, number)) {
                 return Optional.empty();
             }
             reading.lacksExemplars |=
-                    query.hasExemplars() && !reading.needSmallest(candidates, file, member);
+                    use != Use.COUNTS
+                            && query.hasExemplars()
+                            && !reading.needSmallest(candidates, rollups, number);
         }
         return Optional.of(reading);
     }
@@ -102,24 +116,23 @@ final class RollupRead {
                 .toList();
     }
 
-    private boolean needSmallest(List<RollupSection> sections, IndexFile file, int member) {
+    private boolean needSmallest(List<RollupSection> sections, Rollups rollups, int number) {
         RollupSection smallest = null;
         long least = Long.MAX_VALUE;
         for (RollupSection section : sections) {
-            int page = RollupPart.page(file, member, section);
-            long bytes = page < 0 ? 0 : file.pageBytes(RollupPart.SECTIONS, page);
+            long bytes = rollups.bytes(number, section);
             if (bytes > 0 && bytes < least) {
                 smallest = section;
                 least = bytes;
             }
         }
         if (smallest != null) {
-            needed.put(smallest, RollupPart.page(file, member, smallest));
+            needed.put(smallest, rollups.page(number, smallest));
         }
         return smallest != null;
     }
 
-    /** The pages of {@link RollupPart#SECTIONS} that the other methods are to be given. */
+    /** The pages of {@link Rollups#sections} that the other methods are to be given. */
     Iterable<Integer> pages() {
         return needed.values();
     }

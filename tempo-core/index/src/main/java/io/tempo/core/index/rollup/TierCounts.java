@@ -3,6 +3,7 @@ package io.tempo.core.index.rollup;
 import io.tempo.core.index.file.PageOutput;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -55,7 +56,7 @@ final class TierCounts {
         GroupCounts merged(int group) throws IOException {
             GroupCounts counts = new GroupCounts();
             for (byte[] run : byGroup.get(group)) {
-                counts.add(run);
+                counts.add(ByteBuffer.wrap(run));
             }
             if (byGroup.get(group).size() > 1) {
                 counts.sort();

@@ -141,6 +141,17 @@ final class Timeline {
             return true;
         }
 
+        void add(Timeline other) {
+            for (int h = 0; h < other.hours.length; h++) {
+                hours.merge(
+                        other.hours[h],
+                        new long[] {other.first[h], other.last[h]},
+                        (a, b) -> new long[] {Math.min(a[0], b[0]), Math.max(a[1], b[1])});
+            }
+            irregularFrom = Math.min(irregularFrom, other.irregularFrom);
+            irregularTo = Math.max(irregularTo, other.irregularTo);
+        }
+
         private void checkWithinTrace(long start, long traceStart, long traceEnd) {
             if (Long.compareUnsigned(traceStart, start) > 0) {
                 irregularFrom = Math.min(irregularFrom, start);

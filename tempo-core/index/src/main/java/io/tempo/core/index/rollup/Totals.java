@@ -4,6 +4,7 @@ import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 
 import java.io.IOException;
+import java.util.Map;
 
 /**
  * Count, sum, minimum and maximum of some durations. The sum is that of the seconds as doubles,
@@ -40,7 +41,17 @@ final class Totals {
         sum = next;
     }
 
-    void write(PageOutput out) {
+    /** Writes the number of a group's hours, then each hour with its totals. */
+    static void write(Map<Long, Totals> hours, PageOutput out) {
+        out.writeVarint(hours.size());
+        hours.forEach(
+                (hour, totals) -> {
+                    out.writeVarint(hour);
+                    totals.write(out);
+                });
+    }
+
+    private void write(PageOutput out) {
         out.writeVarint(spans);
         out.writeDouble(sum);
         out.writeDouble(lost);

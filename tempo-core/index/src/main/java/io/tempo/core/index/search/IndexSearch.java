@@ -6,6 +6,7 @@ import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+import io.tempo.core.traceql.Operator;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -180,6 +181,49 @@ public final class IndexSearch {
         }
         kept.and(among);
         return kept;
+    }
+
+    /**
+     * The given row groups of a day file for which the blocks' own indexes can decide a condition
+     * better, because they list values for which the day file had no room.
+     */
+    public BitSet withLostValues(BitSet among, Condition condition) throws IOException {
+        LostValues lost = LostValues.of(file);
+        return switch (condition) {
+            case Condition.AllOf all -> withLostValues(among, all.operands());
+            case Condition.AnyOf any -> withLostValues(among, any.operands());
+            case Condition.Comparison one when one.operator() == Operator.EQUAL -> {
+                Summary summary = Summary.of(file);
+                Summary.Field field = summary.fields().get(one.field());
+                BitSet unhashed =
+                        field == null
+                                ? RowGroups.without(among, summary.coverage().values())
+                                : RowGroups.both(among, field.presence().unhashed());
+                yield lost.among(unhashed, List.of(one.field()));
+            }
+            case Condition.Comparison one -> lost.among(among, List.of(one.field()));
+            case Condition.HasWords _ -> lost.among(among, List.copyOf(lost.fields().keySet()));
+            case Condition.Exists _, Condition.HasThreshold _ -> lost.among(among, List.of());
+            case Condition.HasTrace _, Condition.HasValueHash _ -> new BitSet();
+        };
+    }
+
+    private BitSet withLostValues(BitSet among, List<Condition> conditions) throws IOException {
+        BitSet lost = new BitSet();
+        for (Condition condition : conditions) {
+            lost.or(withLostValues(among, condition));
+        }
+        return lost;
+    }
+
+    /** The given row groups of a day file whose own indexes list more values of a tag. */
+    public BitSet withLostValues(BitSet among, TagValues values) throws IOException {
+        return LostValues.of(file).among(among, names(Summary.of(file), values.field()));
+    }
+
+    /** The given row groups of a day file whose own indexes list more names of tags. */
+    public BitSet withLostNames(BitSet among) throws IOException {
+        return LostValues.of(file).among(among, List.of());
     }
 
     /**

@@ -6,6 +6,7 @@ import io.tempo.core.index.file.StoredPage;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -45,6 +46,9 @@ final class SummaryBuilder {
         final FieldPresence presence = new FieldPresence();
         final FieldValues values = new FieldValues();
         boolean listsValues = true;
+
+        /** The row groups whose values were listed when they were added. */
+        final BitSet wasListed = new BitSet();
     }
 
     /**
@@ -80,6 +84,10 @@ final class SummaryBuilder {
             fieldMemoryBytes += FieldPresence.memoryBytes(name, rowGroups);
         }
         field.presence.addAll(presence, firstRowGroup);
+        RowGroups.addAll(
+                field.wasListed,
+                RowGroups.without(presence.present(), presence.unlisted()),
+                firstRowGroup);
         count(field, -1);
         field.values.addAll(values, firstRowGroup);
         count(field, 1);
@@ -156,6 +164,18 @@ final class SummaryBuilder {
         for (byte[] page : pages) {
             out.page(Summary.VALUES_PART, page);
         }
+    }
+
+    /** What this summary lacks of the summaries that were added to it. */
+    LostValues lostValues() {
+        Map<String, BitSet> lost = new TreeMap<>();
+        fields.forEach(
+                (name, field) -> {
+                    if (!field.listsValues && !field.wasListed.isEmpty()) {
+                        lost.put(name, field.wasListed);
+                    }
+                });
+        return new LostValues(hasTooManyFields, lost);
     }
 
     private static boolean fit(List<byte[]> pages, long maxBytes) {

@@ -2,6 +2,7 @@ package io.tempo.core.index.search;
 
 import io.tempo.core.index.file.DamagedIndexException;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.storage.Concurrently;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,11 +22,18 @@ final class ValueHashRun {
         List<ByteBuffer> next() throws IOException;
     }
 
+    private static final int CONCURRENT_READS = 16;
+
     private final Pages pages;
     private final int firstRowGroup;
     private final Function<IOException, IOException> damaged;
     private final Queue<ByteBuffer> unread = new ArrayDeque<>();
     private ValueHashPage page;
+
+    /** Whether its pages come from an object store, and some are left there. */
+    private boolean readsAhead;
+
+    private int lastReadPages;
 
     /** The least value hash that was not taken yet; -1 before the first is read. */
     private long head = -1;
@@ -63,8 +71,37 @@ final class ValueHashRun {
                         return file.pages(ValueHashSet.PART, from, next);
                     }
                 };
-        return new ValueHashRun(
-                pages, firstRowGroup, e -> new DamagedIndexException(file.key(), e.getMessage()));
+        ValueHashRun run =
+                new ValueHashRun(
+                        pages,
+                        firstRowGroup,
+                        e -> new DamagedIndexException(file.key(), e.getMessage()));
+        run.readsAhead = true;
+        return run;
+    }
+
+    /**
+     * If a run over a file is about to need pages, reads them in parallel with those of all runs
+     * that have used up half of theirs. A merge then waits for the store far less often than it
+     * reads. A run holds up to one and a half times its {@code readBytes}.
+     */
+    static void readAhead(List<ValueHashRun> runs) throws IOException {
+        if (runs.stream().anyMatch(run -> run.readsAhead && run.unread.isEmpty())) {
+            Concurrently.forEach(
+                    runs.stream()
+                            .filter(
+                                    run ->
+                                            run.readsAhead
+                                                    && run.unread.size() <= run.lastReadPages / 2)
+                            .toList(),
+                    CONCURRENT_READS,
+                    run -> {
+                        List<ByteBuffer> more = run.pages.next();
+                        run.unread.addAll(more);
+                        run.lastReadPages = more.size();
+                        run.readsAhead = !more.isEmpty();
+                    });
+        }
     }
 
     /** Moves the value hashes that are less than a bound to a list. */

@@ -20,7 +20,7 @@ final class ValueHashSet {
      * A file has at most 2 to this power of pages. Beyond that the pages grow, so that the file's
      * head stays small.
      */
-    private static final int MAX_PAGE_BITS = 14;
+    private static final int MAX_PAGE_BITS = 12;
 
     private ValueHashSet() {}
 
@@ -35,6 +35,7 @@ final class ValueHashSet {
         for (long page = 1; page <= 1 << pageBits; page++) {
             long bound = ValueIndex.of(page << (ValueIndex.HASH_BITS - pageBits), 0, 0);
             valueHashes.truncate(0);
+            ValueHashRun.readAhead(runs);
             for (ValueHashRun run : runs) {
                 run.takeBelow(bound, valueHashes);
             }

@@ -9,6 +9,7 @@ import io.tempo.core.index.search.Summary.ValuesPage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The part of an index with the summary and the value index. They are made together, since both
@@ -31,11 +32,30 @@ public final class ValuesPart implements IndexPart {
     @Override
     public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
             throws IOException {
+        write(blocks, out, memoryBytes);
+    }
+
+    @Override
+    public void mergeGroup(
+            List<IndexFile> blocks, IndexWriter out, long memoryBytes, long spareBytes)
+            throws IOException {
+        write(blocks, out, memoryBytes).write(out);
+    }
+
+    /** The stored bytes of a file's summary and value index. A day file repeats about as many. */
+    public static long bytes(IndexFile file) {
+        return Stream.of(ValueHashSet.PART, Summary.PART, Summary.VALUES_PART)
+                .mapToLong(part -> file.bytes(part, 0, file.pageCount(part)))
+                .sum();
+    }
+
+    private static LostValues write(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
+            throws IOException {
         int rowGroups = blocks.stream().mapToInt(IndexFile::rowGroups).sum();
         // A day file needs no limit on the bytes of values, since those of each block are limited
         // already.
         SummaryBuilder day = new SummaryBuilder(rowGroups, Long.MAX_VALUE / 8, memoryBytes / 2);
-        long readBytes = Math.min(MAX_READ_BYTES, memoryBytes / 2 / Math.max(1, blocks.size()));
+        long readBytes = Math.min(MAX_READ_BYTES, memoryBytes / 3 / Math.max(1, blocks.size()));
         List<ValueHashRun> runs = new ArrayList<>();
         long valueHashes = 0;
         int first = 0;
@@ -50,6 +70,7 @@ public final class ValuesPart implements IndexPart {
         }
         ValueHashSet.write(runs, valueHashes, out);
         day.write(out, valueHashes);
+        return day.lostValues();
     }
 
     private static void addFields(IndexFile block, Summary summary, SummaryBuilder day, int first)

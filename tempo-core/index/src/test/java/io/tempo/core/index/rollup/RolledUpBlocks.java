@@ -127,7 +127,7 @@ final class RolledUpBlocks {
     static boolean hasLongPeriods(IndexFile file) throws IOException {
         for (int member = 0; member < file.members().size(); member++) {
             for (RollupSection section : RollupSection.ALL) {
-                int page = RollupPart.page(file, member, section);
+                int page = Rollups.ofMembers(file).page(member, section);
                 if (section instanceof RollupSection.OfExemplars
                         && page >= 0
                         && file.pageBytes(RollupPart.SECTIONS, page) > 0

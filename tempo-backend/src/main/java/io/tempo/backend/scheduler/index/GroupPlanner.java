@@ -1,0 +1,86 @@
+package io.tempo.backend.scheduler.index;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/**
+ * Chooses the large blocks that share the next day file, which is called a group. Groups are
+ * bounded, so that redacting or deleting a block makes little work.
+ *
+ * <p>New blocks are first put into small groups, which a full one later replaces. A file is deleted
+ * with the first of its blocks, so small groups replace a full one again when that block expires.
+ *
+ * <p>An instance sees one day. It assumes nothing about its blocks but their order in time, so a
+ * day may also be divided further, for example by the range of trace IDs.
+ */
+final class GroupPlanner {
+
+    private static final int FULL_BLOCKS = 128;
+    private static final int SMALL_BLOCKS = 16;
+
+    /** The index of a larger block is a group's size by itself. */
+    private static final long MAX_BLOCK_BYTES = 4L << 30;
+
+    /** Blocks that expire within this time are not worth a full group. */
+    private static final Duration FULL_LIFETIME = Duration.ofHours(6);
+
+    /** By default, an expired block and its group are deleted after this time. */
+    private static final Duration SMALL_LIFETIME = Duration.ofHours(1);
+
+    private final Set<UUID> inSmall = new HashSet<>();
+    private final Set<UUID> inFull = new HashSet<>();
+    private final Instant expiredUntil;
+
+    /**
+     * Begins with the day files that exist.
+     *
+     * @param lasting the day's files, without those that have an expired block
+     * @param expiredUntil the end of the oldest live block; {@link Instant#MIN} if none has expired
+     */
+    GroupPlanner(List<IndexEntry> lasting, Instant expiredUntil) {
+        this.expiredUntil = expiredUntil;
+        for (IndexEntry file : lasting) {
+            (file.blocks().size() > SMALL_BLOCKS ? inFull : inSmall).addAll(file.blocks());
+        }
+    }
+
+    /**
+     * The blocks of the next group; empty if none is due.
+     *
+     * @param large the large blocks, by their end
+     * @param isReady whether a block has its index, and is in no job
+     * @param isClosed whether the day has ended, so that no group waits for more blocks
+     */
+    List<BlockMeta> next(List<BlockMeta> large, Predicate<BlockMeta> isReady, boolean isClosed) {
+        List<BlockMeta> waiting =
+                large.stream()
+                        .filter(b -> b.size() <= MAX_BLOCK_BYTES && !inFull.contains(b.blockId()))
+                        .filter(b -> lasts(b, SMALL_LIFETIME))
+                        .toList();
+        List<BlockMeta> ready = waiting.stream().filter(isReady).toList();
+        boolean isComplete = isClosed && ready.size() == waiting.size();
+        List<BlockMeta> lasting = ready.stream().filter(b -> lasts(b, FULL_LIFETIME)).toList();
+        if (lasting.size() >= FULL_BLOCKS
+                || (isComplete && lasting.size() == ready.size() && ready.size() > SMALL_BLOCKS)) {
+            return lasting.stream().limit(FULL_BLOCKS).toList();
+        }
+        List<BlockMeta> loose = ready.stream().filter(b -> !inSmall.contains(b.blockId())).toList();
+        if (loose.size() >= SMALL_BLOCKS) {
+            return loose.subList(0, SMALL_BLOCKS);
+        }
+        List<BlockMeta> rest = loose.stream().filter(b -> lasts(b, FULL_LIFETIME)).toList();
+        return isComplete && rest.size() > 1 ? rest : List.of();
+    }
+
+    private boolean lasts(BlockMeta block, Duration time) {
+        return !block.endTime().isBefore(expiredUntil.plus(time));
+    }
+}

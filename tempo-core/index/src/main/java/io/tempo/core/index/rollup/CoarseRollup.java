@@ -1,0 +1,248 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.traceql.metrics.ExemplarSlots;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
+import java.util.function.ToIntFunction;
+
+/**
+ * A rollup in memory, with the sections from which {@link Sums} are made. Immutable.
+ *
+ * @param directory an encoded {@link Directory}
+ */
+record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> sections) {
+
+    /** Finer layers hardly shrink when blocks are added up. */
+    private static final Set<Layer> LAYERS =
+            Set.of(
+                    Layer.STEP_COUNTS,
+                    Layer.STEP_HISTOGRAMS,
+                    Layer.HOUR_SKETCHES,
+                    Layer.HOUR_HISTOGRAMS);
+
+    private static final List<RollupSection> SUMMED =
+            RollupSection.ALL.stream()
+                    .filter(
+                            section ->
+                                    !(section instanceof RollupSection.OfCounts counts)
+                                            || LAYERS.contains(counts.layer()))
+                    .toList();
+
+    private static final int MAX_GROUPS = 30_000;
+
+    /** Reads the rollup of a block's own index; empty if it has none. */
+    static Optional<CoarseRollup> of(IndexFile block) throws IOException {
+        Rollups own = Rollups.ofMembers(block);
+        if (!own.has(0)) {
+            return Optional.empty();
+        }
+        List<RollupSection> sources =
+                SUMMED.stream()
+                        .flatMap(wanted -> source(wanted, each -> own.bytes(0, each)).stream())
+                        .toList();
+        BitSet wanted = new BitSet();
+        sources.forEach(section -> wanted.set(own.page(0, section)));
+        Map<Integer, ByteBuffer> pages = own.read(wanted, false);
+        Map<RollupSection, ByteBuffer> sections = new HashMap<>();
+        sources.forEach(section -> sections.put(section, pages.get(own.page(0, section))));
+        return Optional.of(new CoarseRollup(block.page(own.directories(), 0), sections));
+    }
+
+    /** The smallest of the sections that exist and from which a wanted one follows. */
+    private static Optional<RollupSection> source(
+            RollupSection wanted, ToIntFunction<RollupSection> bytes) {
+        return RollupSection.ALL.stream()
+                .filter(section -> RollupSection.follows(wanted, section))
+                .filter(section -> bytes.applyAsInt(section) > 0)
+                .min(Comparator.comparingInt(bytes));
+    }
+
+    /** The bytes of its pages before compression. */
+    long bytes() {
+        return directory.remaining() + sections.keySet().stream().mapToLong(this::bytes).sum();
+    }
+
+    private int bytes(RollupSection section) {
+        return sections.containsKey(section) ? sections.get(section).remaining() : 0;
+    }
+
+    /**
+     * Adds up some rollups. The sum lacks a view, a dimension or counts if one of them does.
+     *
+     * @throws IOException if a page is malformed
+     */
+    static CoarseRollup sum(List<CoarseRollup> rollups) throws IOException {
+        List<Directory> directories = new ArrayList<>();
+        Timeline.Builder timeline = new Timeline.Builder();
+        for (CoarseRollup rollup : rollups) {
+            directories.add(Directory.decode(rollup.directory.duplicate()));
+            timeline.add(directories.getLast().timeline());
+        }
+        PageOutput directory = new PageOutput();
+        timeline.write(directory);
+        Map<RollupSection, ByteBuffer> sections = new HashMap<>();
+        for (RollupView view : RollupView.values()) {
+            List<Groups> groups = directories.stream().map(each -> each.views().get(view)).toList();
+            if (groups.stream().anyMatch(Objects::isNull)) {
+                directory.writeVarint(0);
+                continue;
+            }
+            List<TierBuilder> tiers = new ArrayList<>();
+            for (int tier = 0; tier < view.tiers(); tier++) {
+                TierSum sum = new TierSum(view, tier, rollups, groups);
+                sum.addSections(sections);
+                tiers.add(sum.groups);
+            }
+            Groups.write(view.dimensions.size(), tiers, directory);
+        }
+        return new CoarseRollup(ByteBuffer.wrap(directory.toByteArray()), sections);
+    }
+
+    /** Adds up one tier of some rollups. For one thread. */
+    private static final class TierSum {
+        private final RollupView view;
+        private final int tier;
+        private final GroupCounts.Coarsener coarsener = new GroupCounts.Coarsener();
+        private final TierBuilder groups;
+        private final List<Input> inputs = new ArrayList<>();
+
+        /** A rollup with spans in the tier, and the numbers that its groups have in the sum. */
+        private record Input(CoarseRollup rollup, List<Integer> numbers) {
+            PageInput read(RollupSection section) {
+                return new PageInput(rollup.sections.get(section).duplicate());
+            }
+        }
+
+        TierSum(RollupView view, int tier, List<CoarseRollup> rollups, List<Groups> theirGroups) {
+            this.view = view;
+            this.tier = tier;
+            this.groups = new TierBuilder(view, MAX_GROUPS, new TierCounts(0, 0, coarsener), null);
+            for (Groups own : theirGroups) {
+                for (Dimension dimension : view.dimensions) {
+                    if (groups.has(dimension) && (own.dropped(tier) & view.bit(dimension)) != 0) {
+                        groups.drop(dimension);
+                    }
+                }
+                numbers(own);
+                groups.shrink();
+            }
+            // Only now, since each drop changes the numbers.
+            for (int i = 0; i < rollups.size(); i++) {
+                inputs.add(new Input(rollups.get(i), numbers(theirGroups.get(i))));
+            }
+            inputs.removeIf(input -> input.numbers.isEmpty());
+        }
+
+        private List<Integer> numbers(Groups own) {
+            List<Integer> numbers = new ArrayList<>();
+            for (int group = own.start(tier); group < own.start(tier + 1); group++) {
+                numbers.add(groups.group(own.valuesOf(group)));
+            }
+            return numbers;
+        }
+
+        void addSections(Map<RollupSection, ByteBuffer> sections) throws IOException {
+            for (RollupSection section : SUMMED) {
+                if (section.view() == view && section.tier() == tier && canMake(section)) {
+                    PageOutput out = new PageOutput();
+                    switch (section) {
+                        case RollupSection.OfCounts counts -> writeCounts(counts, out);
+                        case RollupSection.OfTotals _ -> writeTotals(section, out);
+                        case RollupSection.OfExemplars _ -> writeExemplars(section, out);
+                    }
+                    sections.put(section, ByteBuffer.wrap(out.toByteArray()));
+                }
+            }
+        }
+
+        private boolean canMake(RollupSection section) {
+            long having =
+                    inputs.stream()
+                            .filter(input -> source(section, input.rollup::bytes).isPresent())
+                            .count();
+            return having > 0
+                    && (having == inputs.size() || section instanceof RollupSection.OfExemplars);
+        }
+
+        /** Decodes one group at a time, which bounds the memory. */
+        private void writeCounts(RollupSection.OfCounts wanted, PageOutput out) throws IOException {
+            record Encoded(Layer layer, ByteBuffer counts) {}
+            Map<Integer, List<Encoded>> byGroup = new TreeMap<>();
+            for (Input input : inputs) {
+                var source =
+                        (RollupSection.OfCounts) source(wanted, input.rollup::bytes).orElseThrow();
+                PageInput in = input.read(source);
+                for (int group : input.numbers) {
+                    byGroup.computeIfAbsent(group, _ -> new ArrayList<>())
+                            .add(new Encoded(source.layer(), in.readSlice()));
+                }
+            }
+            for (List<Encoded> ofGroup : byGroup.values()) {
+                GroupCounts sum = new GroupCounts();
+                for (Encoded encoded : ofGroup) {
+                    GroupCounts own = new GroupCounts();
+                    own.add(encoded.counts);
+                    sum.add(coarsener.convert(own, encoded.layer, wanted.layer()));
+                }
+                sum.sort();
+                out.writeBytes(sum.encode());
+            }
+        }
+
+        private void writeTotals(RollupSection section, PageOutput out) throws IOException {
+            Map<Integer, Map<Long, Totals>> byGroup = new TreeMap<>();
+            for (Input input : inputs) {
+                PageInput in = input.read(section);
+                for (int group : input.numbers) {
+                    Map<Long, Totals> sums = byGroup.computeIfAbsent(group, _ -> new TreeMap<>());
+                    for (int hours = in.readCount(); hours > 0; hours--) {
+                        sums.computeIfAbsent(in.readVarint(), _ -> new Totals())
+                                .add(Totals.read(in));
+                    }
+                }
+            }
+            byGroup.values().forEach(hours -> Totals.write(hours, out));
+        }
+
+        /** Keeps a span for each group and quarter of an hour, from which long axes choose. */
+        private void writeExemplars(RollupSection section, PageOutput out) throws IOException {
+            record Key(int group, long quarter, boolean isInHistograms) {}
+            Map<Key, Candidate> best = new HashMap<>();
+            long seconds = ExemplarSlots.QUARTER_NANOS / Layer.SECOND_NANOS;
+            for (Input input : inputs) {
+                if (input.rollup.bytes(section) == 0) {
+                    continue;
+                }
+                PageInput in = input.read(section);
+                seconds = Math.max(seconds, in.readVarint());
+                for (Candidate own : Candidate.decode(in, 0, input.numbers.size())) {
+                    Candidate span = own.in(input.numbers.get(own.group()));
+                    best.merge(
+                            new Key(
+                                    span.group(),
+                                    Candidate.quarter(span.startNanos()),
+                                    span.durationNanos() >= 2),
+                            span,
+                            BinaryOperator.minBy(Candidate.BEST_FIRST));
+                }
+            }
+            out.writeVarint(seconds);
+            Candidate.encode(List.copyOf(best.values()), out);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.tempo.core.index.search;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.file.Weighed;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the summaries of a group's blocks list, but the group's summary has no room for. Queries ask
+ * the blocks' own indexes about it before they scan. Immutable.
+ *
+ * @param allFields whether the group lists no fields at all
+ * @param fields by name, the row groups whose own index lists the values
+ */
+record LostValues(boolean allFields, Map<String, BitSet> fields) implements Weighed {
+    private static final String PART = "lost-values.1";
+
+    static LostValues of(IndexFile file) throws IOException {
+        return file.pageCount(PART) == 0
+                ? new LostValues(false, Map.of())
+                : file.decoded(PART, 0, LostValues.class, LostValues::decode);
+    }
+
+    /** The given row groups whose own index has more about one of some fields. */
+    BitSet among(BitSet rowGroups, List<String> names) {
+        BitSet lost = allFields ? RowGroups.copy(rowGroups) : new BitSet();
+        names.stream().filter(fields::containsKey).map(fields::get).forEach(lost::or);
+        lost.and(rowGroups);
+        return lost;
+    }
+
+    /** Writes the page, unless nothing was lost. */
+    void write(IndexWriter writer) {
+        if (allFields || !fields.isEmpty()) {
+            PageOutput out = new PageOutput();
+            out.writeVarint(allFields ? 1 : 0);
+            fields.forEach(
+                    (name, rowGroups) -> {
+                        out.writeText(name);
+                        out.writeBits(rowGroups);
+                    });
+            writer.headPage(PART, out.toByteArray());
+        }
+    }
+
+    private static LostValues decode(ByteBuffer page) throws IOException {
+        PageInput in = new PageInput(page);
+        boolean allFields = in.readVarint(1) == 1;
+        Map<String, BitSet> fields = new HashMap<>();
+        while (in.remaining() > 0) {
+            fields.put(in.readText(), in.readBits());
+        }
+        return new LostValues(allFields, fields);
+    }
+
+    @Override
+    public long memoryBytes() {
+        return fields.entrySet().stream()
+                .mapToLong(each -> FieldPresence.memoryBytes(each.getKey(), each.getValue().size()))
+                .sum();
+    }
+}
