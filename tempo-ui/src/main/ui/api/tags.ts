@@ -9,15 +9,26 @@ interface TagNames {
 
 interface TagValues {
   tagValues?: { type: string; value: string }[];
+  metrics?: { totalJobs?: number; completedJobs?: number };
 }
+
+/** Values of a field in TraceQL syntax. */
+export interface FieldValues {
+  values: string[];
+  /** Whether the server has read only a sample of the time range. */
+  isPartial: boolean;
+}
+
+export const NO_VALUES: FieldValues = { values: [], isPartial: false };
+export const PARTIAL_VALUES = 'From a sample of this time range; there may be more.';
 
 const MOST_VALUES = 200;
 const SCOPES = ['resource', 'span', 'event', 'link', 'instrumentation'];
-const remembered = new Map<string, { until: number; answer: Promise<string[]> }>();
+const remembered = new Map<string, { until: number; answer: Promise<unknown> }>();
 
 /** Field names in TraceQL syntax, from spans that match the query typed so far. */
 export function fieldNames(query: string, range: Range): Promise<string[]> {
-  return remember(`names ${query} ${minutes(range)}`, () => askFieldNames(query, range));
+  return remember(`names ${query} ${minutes(range)}`, [], () => askFieldNames(query, range));
 }
 
 /** Like {@link fieldNames}, but without the cache, and a failure is thrown. */
@@ -28,24 +39,25 @@ async function askFieldNames(query: string, range: Range): Promise<string[]> {
   );
 }
 
-/**
- * Values of a field in TraceQL syntax, from matching spans. If there are too many, only those that contain the typed
- * text.
- */
-export async function fieldValues(field: string, query: string, range: Range, typed = ''): Promise<string[]> {
-  const values = await valuesOf(field, query, range);
+/** Values of a field, from matching spans. If there are too many, only those that contain the typed text. */
+export async function fieldValues(field: string, query: string, range: Range, typed = ''): Promise<FieldValues> {
+  const found = await valuesOf(field, query, range);
+  const { values } = found;
   if (values.length < MOST_VALUES || !typed || !values[0]!.startsWith('"')) {
-    return values;
+    return found;
   }
   const having = `${field} =~ ${containing(typed)}`;
   return valuesOf(field, query ? query.replace(/\}$/, `&& ${having} }`) : `{ ${having} }`, range);
 }
 
-function valuesOf(field: string, query: string, range: Range): Promise<string[]> {
-  return remember(`values ${field} ${query} ${minutes(range)}`, async () => {
+function valuesOf(field: string, query: string, range: Range): Promise<FieldValues> {
+  return remember(`values ${field} ${query} ${minutes(range)}`, NO_VALUES, async () => {
     const path = `api/v2/search/tag/${encodeURIComponent(field)}/values`;
-    const { tagValues } = await askJson<TagValues>(path, { q: query, limit: MOST_VALUES, ...range });
-    return (tagValues ?? []).map(({ type, value }) => (type === 'string' ? JSON.stringify(value) : value)).sort();
+    const { tagValues, metrics } = await askJson<TagValues>(path, { q: query, limit: MOST_VALUES, ...range });
+    return {
+      values: (tagValues ?? []).map(({ type, value }) => (type === 'string' ? JSON.stringify(value) : value)).sort(),
+      isPartial: (metrics?.completedJobs ?? 0) < (metrics?.totalJobs ?? 0),
+    };
   });
 }
 
@@ -57,7 +69,7 @@ function minutes(range: Range): string {
   return `${Math.round(range.start / 60)}-${Math.round(range.end / 60)}`;
 }
 
-function remember(request: string, load: () => Promise<string[]>): Promise<string[]> {
+function remember<T>(request: string, none: T, load: () => Promise<T>): Promise<T> {
   const key = `${currentView().tenant} ${request}`;
   const now = Date.now();
   for (const [old, { until }] of remembered) {
@@ -67,9 +79,9 @@ function remember(request: string, load: () => Promise<string[]>): Promise<strin
   }
   const known = remembered.get(key);
   if (known) {
-    return known.answer;
+    return known.answer as Promise<T>;
   }
-  const answer = load().catch(() => []); // suggestions are optional: typing works without them
+  const answer = load().catch(() => none); // suggestions are optional: typing works without them
   remembered.set(key, { until: now + 30_000, answer });
   return answer;
 }

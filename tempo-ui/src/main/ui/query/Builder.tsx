@@ -1,6 +1,6 @@
 import { useId, useState } from 'preact/hooks';
 
-import { fieldNames, fieldValues } from '../api/tags';
+import { fieldNames, fieldValues, NO_VALUES, PARTIAL_VALUES } from '../api/tags';
 import { focusFirst } from '../parts/Parts';
 import type { Range } from '../state/range';
 import { conditionsOf, FAILED, FULL_SERVICE, OPERATION, queryOf, TRACE_FAILED, type Condition } from './conditions';
@@ -87,7 +87,7 @@ interface ValueProps {
 
 function ValueField({ label, field, others, range, onSet }: ValueProps) {
   const list = useId();
-  const [values, setValues] = useState<string[]>([]);
+  const [{ values, isPartial }, setValues] = useState(NO_VALUES);
   return (
     <label>
       <span>{label}</span>
@@ -103,7 +103,16 @@ function ValueField({ label, field, others, range, onSet }: ValueProps) {
           <option value={plain(known)} />
         ))}
       </datalist>
+      {isPartial && <PartialValues />}
     </label>
+  );
+}
+
+function PartialValues() {
+  return (
+    <small class="quiet" title={PARTIAL_VALUES}>
+      partial list
+    </small>
   );
 }
 
@@ -119,7 +128,7 @@ function NewCondition({
   const id = useId();
   const [open, setOpen] = useState(false);
   const [names, setNames] = useState<string[]>([]);
-  const [values, setValues] = useState<string[]>([]);
+  const [{ values, isPartial }, setValues] = useState(NO_VALUES);
   if (!open) {
     return (
       <button
@@ -136,7 +145,7 @@ function NewCondition({
   }
   const valuesFor = async (typed: string) => {
     const field = scoped(typed, names);
-    return field ? fieldValues(field, query, range()) : [];
+    return field ? fieldValues(field, query, range()) : NO_VALUES;
   };
   const add = (event: SubmitEvent) => {
     event.preventDefault();
@@ -174,6 +183,7 @@ function NewCondition({
         ))}
       </datalist>
       <button class="main">Add</button>
+      {isPartial && <PartialValues />}
     </form>
   );
 }

@@ -1,4 +1,4 @@
-import { fieldNames, fieldValues } from '../api/tags';
+import { fieldNames, fieldValues, NO_VALUES, PARTIAL_VALUES, type FieldValues } from '../api/tags';
 import type { Range } from '../state/range';
 import { recentQueries } from '../state/recent';
 import { placeAt, type Place, type Wanted } from './place';
@@ -11,6 +11,8 @@ export interface Suggestion {
   label?: string;
   /** A short description. */
   about?: string;
+  /** The heading under which it is listed. */
+  section?: string;
 }
 
 /** The suggestions at the cursor, and the part of the text that they replace. */
@@ -78,7 +80,7 @@ export async function complete(text: string, cursor: number, asked: boolean, ran
     return { from, to, options: [] };
   }
   const typed = place.typed.replace(/^"/, '').toLowerCase();
-  const options = KNOWN[wanted] ?? (await fromServer(place, typed, range)).map((text) => ({ text }));
+  const options = KNOWN[wanted] ?? (await fromServer(place, typed, range));
   const fitting = options.filter(
     (option) => option.text.toLowerCase().includes(typed) && option.text !== text.slice(from, to),
   );
@@ -106,10 +108,10 @@ async function named(words: string, range: Range): Promise<Suggestion[]> {
   const fields = { 'resource.service.name': 'service', name: 'operation' };
   const found = await Promise.all(
     Object.entries(fields).map(async ([field, about]) =>
-      (await fieldValues(field, '', range, words))
-        .filter((value) => value.toLowerCase().includes(words.toLowerCase()))
+      suggested(await fieldValues(field, '', range, words))
+        .filter(({ text }) => text.toLowerCase().includes(words.toLowerCase()))
         .slice(0, MOST / 2)
-        .map((value) => ({ text: `{ ${field} = ${value} }`, label: value.slice(1, -1), about })),
+        .map(({ text, section }) => ({ text: `{ ${field} = ${text} }`, label: text.slice(1, -1), about, section })),
     ),
   );
   return found.flat();
@@ -127,20 +129,31 @@ async function keys(words: string, range: Range): Promise<Suggestion[]> {
 /** What may follow `key=`. */
 async function valuesOfKey(key: string, typed: string, range: Range): Promise<Suggestion[]> {
   const field = scoped(key, await fieldNames('', range));
-  return (field ? await fieldValues(field, '', range, typed) : [])
-    .map((value) => (/^"[^\s"*\\]+"$/.test(value) ? plain(value) : value))
-    .filter((value) => value !== typed && value.toLowerCase().includes(typed.toLowerCase()))
-    .slice(0, MOST)
-    .map((value) => ({ text: `${value} ` }));
+  const { values, isPartial } = field ? await fieldValues(field, '', range, typed) : NO_VALUES;
+  return suggested({
+    values: values
+      .map((value) => (/^"[^\s"*\\]+"$/.test(value) ? plain(value) : value))
+      .filter((value) => value !== typed && value.toLowerCase().includes(typed.toLowerCase()))
+      .slice(0, MOST)
+      .map((value) => `${value} `),
+    isPartial,
+  });
 }
 
-async function fromServer({ wanted, field, others }: Place, typed: string, range: Range): Promise<string[]> {
+function suggested({ values, isPartial }: FieldValues): Suggestion[] {
+  return values.map((text) => (isPartial ? { text, section: PARTIAL_VALUES } : { text }));
+}
+
+async function fromServer({ wanted, field, others }: Place, typed: string, range: Range): Promise<Suggestion[]> {
   if (wanted === 'field') {
     const names = await fieldNames(others, range);
-    return [...USUAL.filter((name) => names.includes(name)), ...names.filter((name) => !USUAL.includes(name))];
+    const usualFirst = [...USUAL.filter((name) => names.includes(name)), ...names.filter((name) => !USUAL.includes(name))];
+    return usualFirst.map((text) => ({ text }));
   }
   if (wanted === 'value') {
-    return /duration$/i.test(field) ? DURATIONS : fieldValues(field, others, range, typed);
+    return /duration$/i.test(field)
+      ? DURATIONS.map((text) => ({ text }))
+      : suggested(await fieldValues(field, others, range, typed));
   }
   return [];
 }

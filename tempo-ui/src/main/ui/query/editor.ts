@@ -74,10 +74,11 @@ export function openEditor(host: HTMLElement, text: string, selection: Part | un
           override: [
             async ({ state, pos, explicit }) => {
               const { options, ...part } = await settings.complete(state.doc.toString(), pos, explicit);
-              const shown = options.map(({ text, label, about }) => ({
+              const shown = options.map(({ text, label, about, section }) => ({
                 label: text,
                 displayLabel: visible(label ?? text.trim()),
                 detail: about,
+                section,
               }));
               return shown.length > 0 ? { ...part, options: shown, filter: false } : null;
             },

@@ -1,5 +1,6 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.api.diff.TraceComparison;
@@ -129,11 +130,13 @@ final class McpTools {
                 Parameters.NONE
                         .with(TagApi.TAG, inAnyScope(arguments.get("name")))
                         .with("q", arguments.get("filter-query"));
-        var values = tags.valuesV2(parameters, caller, PartialAnswers.unwanted()).message();
+        var reply = tags.valuesV2(parameters, caller, PartialAnswers.unwanted());
+        ObjectNode values = LlmFormat.tagValues(reply.message());
+        if (!reply.unreadable().isEmpty()) {
+            values.put("status", "PARTIAL").put("message", String.join("; ", reply.unreadable()));
+        }
         return McpForm.FULL.content(
-                "attribute-values",
-                LlmFormat.tagValues(values),
-                "Narrow the values with filter-query.");
+                "attribute-values", values, "Narrow the values with filter-query.");
     }
 
     /** Models write keys as OpenTelemetry does, without a scope. */

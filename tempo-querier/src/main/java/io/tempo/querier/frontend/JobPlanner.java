@@ -32,6 +32,12 @@ final class JobPlanner {
     /** A job on less than this is small: there need not be several for each slot. */
     private static final long SMALL_JOB_BYTES = 1 << 20;
 
+    /** Once a plan has so many jobs, each older block gets only one, which bounds its memory. */
+    private static final int MAX_CUT_JOBS = 50_000;
+
+    private static final Comparator<BlockMeta> NEWEST_FIRST =
+            Comparator.comparingLong(BlockMeta::endNanos).reversed().thenComparing(BlockMeta::blockId);
+
     private final Task.OfTables<?> task;
     private final KnownJobs known;
     private final long targetBytes;
@@ -120,9 +126,12 @@ final class JobPlanner {
 
     private void addStored(TenantId tenant, List<BlockMeta> blocks) {
         List<BlockMeta> whole = new ArrayList<>();
-        for (BlockMeta meta : blocks) {
+        for (BlockMeta meta : blocks.stream().sorted(NEWEST_FIRST).toList()) {
             if (listedRowGroups(meta) == 1) {
                 whole.add(meta);
+            } else if (jobs.size() >= MAX_CUT_JOBS) {
+                Scope all = new Scope.StoredBlock(meta, 0, listedRowGroups(meta));
+                jobs.add(PlannedJob.of(new Job(tenant, task, all)));
             } else {
                 add(
                         tenant,
@@ -142,10 +151,6 @@ final class JobPlanner {
 
     /** Jobs on blocks that are not cut. Those that share one are neighbours in time. */
     private void addWhole(TenantId tenant, List<BlockMeta> blocks) {
-        blocks.sort(
-                Comparator.comparingLong(BlockMeta::endNanos)
-                        .reversed()
-                        .thenComparing(BlockMeta::blockId));
         for (int from = 0; from < blocks.size(); ) {
             List<BlockMeta> rest = blocks.subList(from, blocks.size());
             int cached = known.blocksOfResult(tenant, task, rest);

@@ -113,14 +113,24 @@ public final class QueryFrontend {
     public TagAnswer<TagNames> tagNames(
             QueryContext query, TagNamesTask task, PartialAnswers<TagAnswer<TagNames>> partial)
             throws InterruptedException {
-        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), partial));
+        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), ScanBudget.UNLIMITED, partial));
     }
 
-    /** Values of a tag. */
+    /** Values of a tag. They are partial if too many blocks would have to be scanned. */
     public TagAnswer<TagValues> tagValues(
             QueryContext query, TagValuesTask task, PartialAnswers<TagAnswer<TagValues>> partial)
             throws InterruptedException {
-        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), partial));
+        return tagValues(query, task, ScanBudget.OF_TAG_VALUES, partial);
+    }
+
+    TagAnswer<TagValues> tagValues(
+            QueryContext query,
+            TagValuesTask task,
+            ScanBudget budget,
+            PartialAnswers<TagAnswer<TagValues>> partial)
+            throws InterruptedException {
+        return answer(
+                query, session -> TagMerger.answer(session, TagMerger.of(task), budget, partial));
     }
 
     /**

@@ -320,6 +320,12 @@ final class QuerySession implements AutoCloseable {
         missing.add(what);
     }
 
+    /** Notes jobs that were planned but not run. They count as not completed. */
+    void leftOut(int jobs, String reason) {
+        ended = plus(ended, new QueryRun.Progress(jobs, 0, JobWork.NONE));
+        lacks(reason);
+    }
+
     /** The most memory that the answer may take. */
     long maxBytes() {
         return maxBytes;

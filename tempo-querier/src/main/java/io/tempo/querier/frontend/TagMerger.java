@@ -39,10 +39,14 @@ abstract class TagMerger<C> implements Merger {
     /** An empty merger whose jobs read only blocks. */
     abstract TagMerger<C> again();
 
-    /** Asks the indexes, and scans what they cannot answer. */
+    /**
+     * Asks the indexes, and scans what they cannot answer. If that exceeds the budget, the response
+     * is marked as partial.
+     */
     static <C> QueryFrontend.TagAnswer<C> answer(
             QuerySession session,
             TagMerger<C> tags,
+            ScanBudget budget,
             PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
             throws InterruptedException {
         // The tenant's limits bound the answer, and an operator may have lifted them.
@@ -52,27 +56,41 @@ abstract class TagMerger<C> implements Merger {
         boolean usesFlatTables =
                 tags.task.flatQuery().isPresent()
                         && session.blocks().stream().anyMatch(selection::isIndexed);
+        List<PlannedJob> jobs = session.jobs(tags.task, selection);
         if (!selection.hasAnswers() && !usesFlatTables) {
-            return tags.scan(session, selection, partial);
+            return tags.scan(session, jobs, budget, partial);
         }
         QueryFrontend.TagAnswer<C> answer =
-                tags.scan(session, selection, PartialAnswers.unwanted());
+                tags.scan(session, jobs, budget, PartialAnswers.unwanted());
+        if (!tags.isFull()) {
+            return answer;
+        }
         // An answer that is cut has the newest tags, in an order that only a scan knows.
-        return tags.isFull()
-                ? tags.again().scan(session, session.select(tags.task), partial)
+        TagMerger<C> again = tags.again();
+        List<PlannedJob> all = session.jobs(again.task, session.select(tags.task));
+        return budget.choose(all).size() == all.size()
+                ? again.scan(session, all, budget, partial)
                 : answer;
     }
 
     private QueryFrontend.TagAnswer<C> scan(
             QuerySession session,
-            BlockSelection selection,
+            List<PlannedJob> jobs,
+            ScanBudget budget,
             PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
             throws InterruptedException {
 
         Supplier<QueryFrontend.TagAnswer<C>> soFar =
                 () -> new QueryFrontend.TagAnswer<>(found, session.work());
         session.hold(memoryBytes());
-        session.run(task, session.jobs(task, selection), this, _ -> partial.changed(soFar));
+        List<PlannedJob> chosen = budget.choose(jobs);
+        session.run(task, chosen, this, _ -> partial.changed(soFar));
+        if (chosen.size() < jobs.size() && !isFull()) {
+            session.leftOut(
+                    jobs.size() - chosen.size(),
+                    "the values are from a sample of the time range (%d of %d jobs): use a shorter range to get all"
+                            .formatted(chosen.size(), jobs.size()));
+        }
         return soFar.get();
     }
 

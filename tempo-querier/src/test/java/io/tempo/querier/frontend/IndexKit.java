@@ -2,6 +2,8 @@ package io.tempo.querier.frontend;
 
 import static java.util.stream.Collectors.groupingBy;
 
+import com.google.common.collect.Lists;
+
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
@@ -33,8 +35,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalDouble;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
@@ -185,6 +189,23 @@ public final class IndexKit {
         for (var day : live.stream().collect(groupingBy(IndexStore::dayOf)).entrySet()) {
             indexes.writeDayFile(TENANT, day.getKey(), day.getValue(), memoryBytes, () -> false);
         }
+    }
+
+    /**
+     * Makes and publishes the indexes of all blocks, and groups as large blocks have them.
+     *
+     * @param share of the blocks' size that a group keeps to
+     */
+    void indexInGroups(int blocksOfGroup, double share) throws IOException {
+        for (List<BlockMeta> group : Lists.partition(live, blocksOfGroup)) {
+            for (BlockMeta meta : group) {
+                index(meta, MEMORY_BYTES);
+            }
+            LocalDate day = IndexStore.dayOf(group.getFirst());
+            indexes.writeDayFile(
+                    TENANT, day, group, OptionalDouble.of(share), MEMORY_BYTES, () -> false);
+        }
+        publish();
     }
 
     void publish() throws IOException {

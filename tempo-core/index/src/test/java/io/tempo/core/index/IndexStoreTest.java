@@ -3,11 +3,14 @@ package io.tempo.core.index;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.Omissions;
@@ -31,12 +34,15 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDate;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 final class IndexStoreTest {
@@ -99,6 +105,52 @@ final class IndexStoreTest {
                         .matching(all, IndexSearch.Window.NONE, Conditions.of(TraceQl.parse(query)))
                         .stream()
                         .toArray();
+    }
+
+    @Test
+    void aDayFileOfLargeBlocksWithoutSumsIsMadeAgain() throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        UUID large = new UUID(3, 1);
+        long size =
+                new IndexWriter(bytes, () -> false)
+                        .finish(
+                                List.of(
+                                        new IndexFile.Member(
+                                                large, IndexStore.LARGE_BYTES, 1, 0, 1)));
+        String key = IndexStore.folder(TENANT.value()) + "2026-01-02-a.idx";
+        objects.put(key, bytes.toByteArray());
+
+        assertThat(indexes.hasEarlierVersion(new IndexEntry(key, size, List.of(large)))).isTrue();
+        assertThat(indexes.survey(TENANT).dayFiles())
+                .containsExactly(new IndexEntry(key, size, List.of()));
+    }
+
+    @Test
+    void aCatalogOfAHundredThousandBlocksIsReadBackAndTakesTenMegabytes() throws IOException {
+        Random random = new Random(1);
+        List<UUID> ids =
+                Stream.generate(() -> new UUID(random.nextLong(), random.nextLong()))
+                        .limit(100_000)
+                        .toList();
+        List<IndexEntry> files = new ArrayList<>();
+        for (UUID id : ids) {
+            files.add(
+                    new IndexEntry(
+                            IndexStore.blockKey(TENANT.value(), id), files.size(), List.of(id)));
+        }
+        for (List<UUID> group : Lists.partition(ids.subList(1, ids.size()), 128)) {
+            files.add(
+                    new IndexEntry(IndexStore.folder(TENANT.value()) + group.getFirst(), 7, group));
+        }
+
+        IndexCatalog read = IndexCatalog.decode(TENANT.value(), IndexCatalog.of(files).encode());
+
+        assertThat(new HashSet<>(read.entries()).equals(new HashSet<>(files))).isTrue();
+        assertThat(read.fileOf(ids.getFirst())).contains(files.getFirst());
+        assertThat(read.fileOf(ids.getLast())).contains(files.getLast());
+        assertThat(ids).allMatch(read::hasBlockIndex);
+        assertThat(read.fileOf(new UUID(0, 0))).isEmpty();
+        assertThat(read.memoryBytes()).isLessThan(10 << 20);
     }
 
     @Test

@@ -22,7 +22,17 @@ final class RollupBuilder implements IndexPart.Builder {
     /** A day file holds the rollup a second time. */
     private static final double SHARE_OF_BLOCK = 0.03;
 
-    /** Added to that share, so that small blocks have a rollup too. */
+    /**
+     * Without this layer, a quantile of requests scans each block that an edge of a step cuts. It
+     * gets a share of its own, since in blocks of hours the other sections leave no room.
+     */
+    private static final RollupSection REQUEST_SKETCHES =
+            new RollupSection.OfCounts(
+                    RollupView.OPERATIONS, RollupView.REQUESTS, Layer.SECOND_SKETCHES);
+
+    private static final double SHARE_OF_REQUEST_SKETCHES = 0.01;
+
+    /** Added to the first share, so that small blocks have a rollup too. */
     private static final int LEAST_BYTES = 32 << 10;
 
     private static final int BLOCK_BYTES_PER_GROUP = 4000;
@@ -40,6 +50,7 @@ final class RollupBuilder implements IndexPart.Builder {
     /** A layer is stored beside a finer one only if it is this many times smaller. */
     private static final int LEAST_GAIN = 3;
 
+    private final long requestSketchBytes;
     private long maxBytes;
     private final Timeline.Builder timeline = new Timeline.Builder();
     private final Map<RollupView, ViewBuilder> views = new EnumMap<>(RollupView.class);
@@ -48,6 +59,7 @@ final class RollupBuilder implements IndexPart.Builder {
 
     RollupBuilder(BlockReader block, long memoryBytes) {
         this.maxBytes = LEAST_BYTES + (long) (block.meta().size() * SHARE_OF_BLOCK);
+        this.requestSketchBytes = (long) (block.meta().size() * SHARE_OF_REQUEST_SKETCHES);
         long affordable =
                 Math.min(
                         block.meta().size() / BLOCK_BYTES_PER_GROUP, memoryBytes / 4 / GROUP_BYTES);
@@ -85,13 +97,18 @@ final class RollupBuilder implements IndexPart.Builder {
             }
         }
         byte[] groups = directory.toByteArray();
-        maxBytes = Math.min(maxBytes, out.spareBytes() - StoredPage.of(groups).length());
+        long spareBytes = out.spareBytes() - StoredPage.of(groups).length();
+        maxBytes = Math.min(maxBytes, spareBytes);
         if (maxBytes <= 0) {
             return;
         }
         // In two steps, so that little is spent on fine layers for which there is no room.
         keep(RollupSection.BASIC);
         keep(RollupSection.FINE);
+        if (!kept.containsKey(REQUEST_SKETCHES)) {
+            maxBytes = Math.min(maxBytes + requestSketchBytes, spareBytes);
+            keep(List.of(REQUEST_SKETCHES));
+        }
         views.clear();
         for (RollupSection section : RollupSection.ALL) {
             out.page(RollupPart.SECTIONS, kept.getOrDefault(section, new byte[0]));

@@ -21,6 +21,7 @@ import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.core.traceql.metrics.ExemplarSlots;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.PartialSeries;
@@ -33,6 +34,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.UUID;
 
 /** Blocks with their indexes, and a comparison of rollups with scans. */
@@ -70,6 +72,18 @@ final class RolledUpBlocks {
         IndexEntry entry =
                 indexes.writeDayFile(TENANT, LocalDate.EPOCH, blocks, 16 << 20, () -> false);
         return indexes.open(entry);
+    }
+
+    /** A day file as large blocks have it, within a share of their size. */
+    IndexFile group(double share) throws IOException {
+        return indexes.open(
+                indexes.writeDayFile(
+                        TENANT,
+                        LocalDate.EPOCH,
+                        blocks,
+                        OptionalDouble.of(share),
+                        64 << 20,
+                        () -> false));
     }
 
     static MetricsPlan plan(String query, TimeAxis axis) {
@@ -116,7 +130,11 @@ final class RolledUpBlocks {
         // Where slots are shorter than its periods, a rollup has fewer spans to choose from.
         boolean sameChoice =
                 plan.aggregations().stream().allMatch(one -> one.exemplars().isAligned())
-                        && !hasLongPeriods(file);
+                        && !hasLongPeriods(file)
+                        // A sum may have none for the part of a quarter in which the axis ends.
+                        && (!Sums.areIn(file)
+                                || (Sums.of(file).hasAllSections()
+                                        && axis.endNanos() % ExemplarSlots.QUARTER_NANOS == 0));
         assertThat(text(plan, mixed, sameChoice))
                 .as("%s on %s", query, axis)
                 .isEqualTo(text(plan, scanned, sameChoice));

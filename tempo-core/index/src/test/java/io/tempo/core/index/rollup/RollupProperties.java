@@ -53,6 +53,27 @@ class RollupProperties {
         assertThat(answered).isGreaterThan(QUERIES / 4);
     }
 
+    @Property(tries = 4, shrinking = ShrinkingMode.OFF)
+    void sumsAnswerAsAScanDoes(@ForAll long seed) throws IOException {
+        Random random = new Random(seed);
+        RolledUpBlocks blocks = new RolledUpBlocks();
+        int count = pick(random, 5, 9, 19);
+        for (int b = 0; b < count; b++) {
+            long memory = random.nextInt(8) == 0 ? 1 << 17 : 64 << 20;
+            blocks.add(spans(random, b / 4), 100 << 20, memory);
+        }
+        IndexFile group = blocks.group(pick(random, 0.6, 10.0, 10.0));
+        assertThat(Sums.of(group).runs()).isNotEmpty();
+        int answered = 0;
+        for (int q = 0; q < QUERIES; q++) {
+            BitSet live = new BitSet();
+            live.set(0, count);
+            live.clear(random.nextInt(3 * count));
+            answered += blocks.compare(group, live, query(random), axis(random));
+        }
+        assertThat(answered).isGreaterThan(QUERIES / 4);
+    }
+
     @Property(tries = 200)
     void countsAreReadBackAndDamagedOnesEndCleanly(@ForAll long seed) throws IOException {
         Random random = new Random(seed);

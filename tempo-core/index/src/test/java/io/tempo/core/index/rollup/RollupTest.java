@@ -17,6 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -94,6 +96,58 @@ class RollupTest {
                                 + " (span:callTarget, span:callOutcome)")) {
             assertThat(blocks.compare(file, query, axis)).as(query).isOne();
         }
+    }
+
+    @Test
+    void aGroupAnswersFromItsLongestSumsWhoseMembersAreAllAsked() throws IOException {
+        for (int block = 0; block < 22; block++) {
+            index(traces(100, _ -> "GET").columns());
+        }
+        IndexFile group = blocks.group(10);
+        TimeAxis axis = TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, HOUR);
+        String query = "{ } | quantile_over_time(duration, .99) by (name)";
+        BitSet asked = new BitSet();
+        asked.set(0, 22);
+
+        assertThat(Sums.of(group).runs())
+                .extracting(run -> run.to() - run.from())
+                .containsExactly(22, 16, 6, 4, 4, 4, 4, 4, 2);
+        assertThat(answersOfBatches(group, asked, query, axis)).containsExactly(22);
+        assertThat(blocks.compare(group, asked, query, axis)).isEqualTo(22);
+
+        asked.clear(5);
+        assertThat(answersOfBatches(group, asked, query, axis))
+                .as("sums, then members")
+                .containsExactly(18, 3);
+        assertThat(blocks.compare(group, asked, query, axis)).isEqualTo(21);
+    }
+
+    private static List<Integer> answersOfBatches(
+            IndexFile file, BitSet members, String query, TimeAxis axis) throws IOException {
+        List<Integer> answered = new ArrayList<>();
+        RollupQuery rollups = RollupQuery.of(RolledUpBlocks.plan(query, axis)).orElseThrow();
+        for (RollupQuery.Batch batch : rollups.plan(file, members)) {
+            answered.add(batch.read().members().cardinality());
+        }
+        return answered;
+    }
+
+    @Test
+    void aGroupKeepsToItsShareAndGivesUpTheMembersSectionsFirst() throws IOException {
+        long stored = 0;
+        for (int block = 0; block < 8; block++) {
+            IndexFile own = index(traces(2000, _ -> "GET").columns());
+            stored += own.size() + own.members().getFirst().dataBytes();
+        }
+        IndexFile whole = blocks.group(10);
+        double share = 0.7 * whole.size() / stored;
+
+        IndexFile cut = blocks.group(share);
+
+        assertThat(RollupPart.isWholeIn(whole)).isTrue();
+        assertThat(RollupPart.isWholeIn(cut)).isFalse();
+        assertThat(cut.size()).isLessThan((long) (1.1 * share * stored));
+        assertThat(Sums.of(cut).runs()).isEqualTo(Sums.of(whole).runs());
     }
 
     @Test
