@@ -147,7 +147,10 @@ function suggested({ values, isPartial }: FieldValues): Suggestion[] {
 async function fromServer({ wanted, field, others }: Place, typed: string, range: Range): Promise<Suggestion[]> {
   if (wanted === 'field') {
     const names = await fieldNames(others, range);
-    const usualFirst = [...USUAL.filter((name) => names.includes(name)), ...names.filter((name) => !USUAL.includes(name))];
+    const usualFirst = [
+      ...USUAL.filter((name) => names.includes(name)),
+      ...names.filter((name) => !USUAL.includes(name)),
+    ];
     return usualFirst.map((text) => ({ text }));
   }
   if (wanted === 'value') {

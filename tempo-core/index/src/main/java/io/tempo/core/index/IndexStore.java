@@ -82,13 +82,11 @@ public final class IndexStore {
     /** A group adds at most 3% to the store. The rest of that is for the small parts. */
     private static final double GROUP_SHARE = 0.027;
 
-    /** The head, the summary and the times of a day file take about this part of it, or less. */
-    private static final int BYTES_PER_TAIL_BYTE = 8192;
-
-    private static final int MAX_TAIL_BYTES = 1 << 20;
+    /** What a member adds to the head, the summary and the times of a day file, at most. */
+    private static final int MEMBER_TAIL_BYTES = 1500;
 
     /** A member of a day file, with the locations of its pages, in an open file. */
-    private static final int MEMBER_BYTES = 2500;
+    private static final int MEMBER_BYTES = 2000;
 
     /** Covers the blocks of a query over the last 15 minutes. */
     private static final Duration RECENT_END = Duration.ofMinutes(20);
@@ -347,7 +345,7 @@ public final class IndexStore {
     private void openForMerge(BlockMeta meta, Map<UUID, IndexFile> opened) throws IOException {
         String key = blockKey(meta.tenantId(), meta.blockId());
         try {
-            IndexFile file = open(key, objects.open(key));
+            IndexFile file = open(key, objects.open(key), IndexFile.TAIL_BYTES);
             if (file.members().size() != 1 || file.memberOf(meta) < 0) {
                 throw new DamagedIndexException(key, "it was made from other data");
             }
@@ -615,36 +613,36 @@ public final class IndexStore {
                 entry.key(),
                 entry.size(),
                 IndexFile.class,
-                () -> open(entry.key(), objects.open(entry.key(), entry.size())));
+                () -> open(entry.key(), objects.open(entry.key(), entry.size()), tailBytes(entry)));
     }
 
     /** About the heap that a file takes while it is open. */
     public static long openBytes(IndexEntry entry) {
-        long tail = Math.min(entry.size(), tailBytes(entry.key(), entry.size()));
+        long tail = Math.min(entry.size(), tailBytes(entry));
         return entry.isDayFile()
-                ? tail + tail / 4 + (long) MEMBER_BYTES * entry.blocks().size()
+                ? tail + tail / 2 + (long) MEMBER_BYTES * entry.blocks().size()
                 : tail;
     }
 
     /** So many bytes that one read gets what a lookup needs to choose its page. */
-    private static int tailBytes(String key, long size) {
-        long more = key.startsWith(FOLDER) ? size / BYTES_PER_TAIL_BYTE : 0;
-        return (int) Math.min(MAX_TAIL_BYTES, IndexFile.TAIL_BYTES + more);
+    private static int tailBytes(IndexEntry entry) {
+        return IndexFile.TAIL_BYTES
+                + (entry.isDayFile() ? MEMBER_TAIL_BYTES * entry.blocks().size() : 0);
     }
 
     /**
      * Opens the file that has a key now. If it has been made again since the reader's size was
      * noted, its head is elsewhere, which is no damage.
      */
-    private IndexFile open(String key, RangeReader reader) throws IOException {
+    private IndexFile open(String key, RangeReader reader, int tailBytes) throws IOException {
         try {
-            return IndexFile.open(key, reader, cache, tailBytes(key, reader.size()));
+            return IndexFile.open(key, reader, cache, tailBytes);
         } catch (DamagedIndexException e) {
             RangeReader current = objects.open(key);
             if (current.size() == reader.size()) {
                 throw e;
             }
-            return open(key, current);
+            return open(key, current, tailBytes);
         }
     }
 
@@ -673,7 +671,8 @@ public final class IndexStore {
     /** Whether an open file has been deleted since, or replaced by another intact one. */
     private boolean isReplaced(IndexFile file) throws IOException {
         try {
-            return !open(file.key(), objects.open(file.key(), file.size())).hasHeadOf(file);
+            return !open(file.key(), objects.open(file.key(), file.size()), IndexFile.TAIL_BYTES)
+                    .hasHeadOf(file);
         } catch (NoSuchObjectException | IndexVersionException e) {
             return true;
         } catch (DamagedIndexException e) {

@@ -24,8 +24,6 @@ import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
@@ -148,43 +146,6 @@ public final class BlockSelector {
 
     private static List<BlockMeta> untried(List<BlockMeta> blocks, BlockSelection selection) {
         return blocks.stream().filter(selection::isUncatalogued).toList();
-    }
-
-    /** Work on a day file. It runs beside that on other files, and may outlast the query. */
-    @FunctionalInterface
-    public interface DayFileRead<R> {
-        /**
-         * Reads what a query needs of a file; null for no result.
-         *
-         * @param blocks the query's blocks that the file describes, by their numbers as members
-         */
-        R apply(IndexFile file, SortedMap<Integer, BlockMeta> blocks) throws IOException;
-    }
-
-    /**
-     * Reads the day files of some blocks in parallel, without opening any block's own index. A
-     * block is passed with at most one file. A file that is missing, damaged or slow has no result,
-     * and a damaged one is deleted.
-     */
-    public <R> List<R> readDayFiles(List<BlockMeta> blocks, DayFileRead<R> read)
-            throws InterruptedException {
-        List<Wanted> wanted =
-                wanted(blocks, (catalog, id) -> catalog.fileOf(id).filter(IndexEntry::isDayFile));
-        wanted.sort(Comparator.comparing(each -> each.entry.key()));
-        return reads.each(wanted, each -> read(each, read)).stream()
-                .flatMap(Optional::stream)
-                .toList();
-    }
-
-    private <R> R read(Wanted wanted, DayFileRead<R> read) throws IOException {
-        IndexFile file = indexes.open(wanted.entry);
-        SortedMap<Integer, BlockMeta> members = new TreeMap<>();
-        wanted.blocks.forEach(meta -> members.put(file.memberOf(meta), meta));
-        try {
-            return read.apply(file, members.tailMap(0));
-        } catch (IOException e) {
-            throw indexes.failed(file, e);
-        }
     }
 
     /**

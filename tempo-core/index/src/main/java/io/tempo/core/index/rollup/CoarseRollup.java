@@ -35,7 +35,8 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
                     Layer.HOUR_SKETCHES,
                     Layer.HOUR_HISTOGRAMS);
 
-    private static final List<RollupSection> SUMMED =
+    /** The sections of a sum, in their stored order. */
+    static final List<RollupSection> SUMMED =
             RollupSection.ALL.stream()
                     .filter(
                             section ->
@@ -87,6 +88,20 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
      * @throws IOException if a page is malformed
      */
     static CoarseRollup sum(List<CoarseRollup> rollups) throws IOException {
+        return sum(rollups, List.of(RollupView.values()), Set.of());
+    }
+
+    /** Only the view of operations, without their names, which make most of its groups. */
+    CoarseRollup byService() throws IOException {
+        return sum(
+                List.of(this),
+                List.of(RollupView.OPERATIONS),
+                Set.of(Dimension.NAME, Dimension.OPERATION));
+    }
+
+    private static CoarseRollup sum(
+            List<CoarseRollup> rollups, List<RollupView> views, Set<Dimension> dropped)
+            throws IOException {
         List<Directory> directories = new ArrayList<>();
         Timeline.Builder timeline = new Timeline.Builder();
         for (CoarseRollup rollup : rollups) {
@@ -98,13 +113,13 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         Map<RollupSection, ByteBuffer> sections = new HashMap<>();
         for (RollupView view : RollupView.values()) {
             List<Groups> groups = directories.stream().map(each -> each.views().get(view)).toList();
-            if (groups.stream().anyMatch(Objects::isNull)) {
+            if (!views.contains(view) || groups.stream().anyMatch(Objects::isNull)) {
                 directory.writeVarint(0);
                 continue;
             }
             List<TierBuilder> tiers = new ArrayList<>();
             for (int tier = 0; tier < view.tiers(); tier++) {
-                TierSum sum = new TierSum(view, tier, rollups, groups);
+                TierSum sum = new TierSum(view, tier, dropped, rollups, groups);
                 sum.addSections(sections);
                 tiers.add(sum.groups);
             }
@@ -128,10 +143,16 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
             }
         }
 
-        TierSum(RollupView view, int tier, List<CoarseRollup> rollups, List<Groups> theirGroups) {
+        TierSum(
+                RollupView view,
+                int tier,
+                Set<Dimension> dropped,
+                List<CoarseRollup> rollups,
+                List<Groups> theirGroups) {
             this.view = view;
             this.tier = tier;
             this.groups = new TierBuilder(view, MAX_GROUPS, new TierCounts(0, 0, coarsener), null);
+            dropped.forEach(groups::drop);
             for (Groups own : theirGroups) {
                 for (Dimension dimension : view.dimensions) {
                     if (groups.has(dimension) && (own.dropped(tier) & view.bit(dimension)) != 0) {

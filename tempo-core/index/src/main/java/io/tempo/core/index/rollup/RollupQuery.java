@@ -98,26 +98,34 @@ public final class RollupQuery {
             throws IOException {
         Sums sums = Sums.of(file);
         Rollups rollups = sums.rollups(file);
-        List<Sums.Run> runs = sums.runs();
-        int lastLevel = runs.isEmpty() ? -1 : runs.getLast().level();
-        for (int level = 0; level <= lastLevel; level++) {
-            BitSet usable = new BitSet();
-            for (int s = 0; s < runs.size(); s++) {
-                usable.set(s, runs.get(s).level() == level && runs.get(s).isWithin(left));
-            }
-            rollups.prefetchDirectories(usable);
-            for (int s = usable.nextSetBit(0); s >= 0; s = usable.nextSetBit(s + 1)) {
-                int from = runs.get(s).from();
-                int to = runs.get(s).to();
-                if (add(rollups, new Source(s, from, to, Use.ALL), batches)) {
-                    left.clear(from, to);
-                } else if (level == lastLevel
-                        && functions.stream().anyMatch(ViewQuery::hasExemplars)
-                        && add(rollups, new Source(s, from, to, Use.EXEMPLARS), batches)) {
-                    withExemplars.set(from, to);
-                }
+        BitSet asked = (BitSet) left.clone();
+        for (int level = 0; level < sums.levels(); level++) {
+            BitSet usable = sums.matching(level, run -> run.isWithin(left));
+            left.andNot(add(rollups, sums, usable, Use.ALL, batches));
+        }
+        if (functions.stream().anyMatch(ViewQuery::hasExemplars)) {
+            BitSet lacking = (BitSet) left.clone();
+            for (int level = sums.levels() - 1; level >= 0; level--) {
+                BitSet usable =
+                        sums.matching(level, run -> run.isWithin(asked) && run.overlaps(lacking));
+                withExemplars.or(add(rollups, sums, usable, Use.EXEMPLARS, batches));
+                lacking.andNot(withExemplars);
             }
         }
+    }
+
+    /** Adds those of some sums to the batches that can answer; returns their members. */
+    private BitSet add(Rollups rollups, Sums sums, BitSet numbers, Use use, List<Batch> batches)
+            throws IOException {
+        BitSet members = new BitSet();
+        rollups.prefetchDirectories(numbers);
+        for (int s = numbers.nextSetBit(0); s >= 0; s = numbers.nextSetBit(s + 1)) {
+            Sums.Run run = sums.runs().get(s);
+            if (add(rollups, new Source(s, run.from(), run.to(), use), batches)) {
+                members.set(run.from(), run.to());
+            }
+        }
+        return members;
     }
 
     /** A rollup by its number, and the members that it describes, from one to before another. */
@@ -222,7 +230,9 @@ public final class RollupQuery {
                 List<RollupRead> readings = readings(rollups, source).orElseThrow();
                 // No block of a sum is scanned for the sake of an exemplar.
                 boolean takesAny =
-                        !needsExemplars || source.use != Use.ALL || source.to - source.from > 1;
+                        !needsExemplars
+                                || source.use != Use.ALL
+                                || rollups.sections().equals(Sums.SECTIONS);
                 boolean suffices = true;
                 for (RollupRead reading : readings) {
                     suffices &= reading.chooseExemplars(pages) || takesAny;

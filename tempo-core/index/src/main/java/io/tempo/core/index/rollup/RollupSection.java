@@ -15,11 +15,8 @@ import static io.tempo.core.index.rollup.RollupView.REQUESTS;
 import static io.tempo.core.index.rollup.RollupView.ROOTS;
 import static io.tempo.core.index.rollup.RollupView.TRACES;
 
-import com.google.common.collect.Maps;
-
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 
 /** One page of a block's rollup: something about the groups of one tier of a view. */
@@ -49,14 +46,6 @@ sealed interface RollupSection {
      * are kept while the size budget lasts. New ones are appended: a file may have fewer or more.
      */
     List<RollupSection> ALL = Stream.concat(BASIC.stream(), FINE.stream()).toList();
-
-    /** The places of the sections in {@link #ALL}. */
-    Map<RollupSection, Integer> NUMBERS = Maps.toMap(ALL, ALL::indexOf);
-
-    /** The place of a section in {@link #ALL}; -1 if it is never stored. */
-    static int number(RollupSection section) {
-        return NUMBERS.getOrDefault(section, -1);
-    }
 
     /** Whether the content of a section follows from that of another. */
     static boolean follows(RollupSection section, RollupSection source) {

@@ -1,5 +1,7 @@
 package io.tempo.core.index.rollup;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.index.file.IndexFile;
 
 import java.io.IOException;
@@ -15,8 +17,14 @@ import java.util.Map;
  *
  * @param directories the part with a {@link Directory} for each rollup
  * @param sections the part that has, for each {@link RollupSection}, a page for each rollup
+ * @param order the place of each section in that part
  */
-record Rollups(IndexFile file, String directories, String sections, int count) {
+record Rollups(
+        IndexFile file,
+        String directories,
+        String sections,
+        Map<RollupSection, Integer> order,
+        int count) {
 
     /** A bucket sends about this much in the time that one more read takes. */
     static final int BYTES_WORTH_A_READ = 512 << 10;
@@ -30,14 +38,21 @@ record Rollups(IndexFile file, String directories, String sections, int count) {
     /** Larger reads would push everything else out of the cache. */
     private static final int MAX_CACHED_BYTES = 2 << 20;
 
+    private static final Map<RollupSection, Integer> MEMBERS_ORDER =
+            Maps.toMap(RollupSection.ALL, RollupSection.ALL::indexOf);
+
     static Rollups ofMembers(IndexFile file) {
         return new Rollups(
-                file, RollupPart.DIRECTORIES, RollupPart.SECTIONS, file.members().size());
+                file,
+                RollupPart.DIRECTORIES,
+                RollupPart.SECTIONS,
+                MEMBERS_ORDER,
+                file.members().size());
     }
 
     /** The number of a page of {@link #sections}; -1 if the file has none for the section. */
     int page(int rollup, RollupSection section) {
-        int number = RollupSection.number(section);
+        int number = order.getOrDefault(section, -1);
         int page = number * count + rollup;
         return number < 0 || page >= file.pageCount(sections) ? -1 : page;
     }

@@ -1,5 +1,7 @@
 package io.tempo.core.index.rollup;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
@@ -10,13 +12,15 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Lists the summed rollups of a group of large blocks. A sum is an ordinary rollup of a run of
  * members, with only the coarse layers. Runs are nested, so a query takes the longest that it can
  * use, and single members only around the edges of its steps. Immutable.
  *
- * @param runs those of level 0 first, then those of level 1, and so on
+ * @param runs by level, the cheapest to read first
  * @param hasAllSections false if the file had no room for some sections of its members' rollups
  */
 record Sums(List<Run> runs, boolean hasAllSections) implements Weighed {
@@ -24,10 +28,17 @@ record Sums(List<Run> runs, boolean hasAllSections) implements Weighed {
     static final String DIRECTORIES = "rollup.sum-directories.1";
     static final String SECTIONS = "rollup.sum-sections.1";
 
+    private static final Map<RollupSection, Integer> ORDER =
+            Maps.toMap(CoarseRollup.SUMMED, CoarseRollup.SUMMED::indexOf);
+
     /** The members of a sum, from one to before another. Runs of one level do not overlap. */
     record Run(int level, int from, int to) {
         boolean isWithin(BitSet members) {
             return members.nextClearBit(from) >= to;
+        }
+
+        boolean overlaps(BitSet members) {
+            return members.previousSetBit(to - 1) >= from;
         }
     }
 
@@ -42,7 +53,20 @@ record Sums(List<Run> runs, boolean hasAllSections) implements Weighed {
     }
 
     Rollups rollups(IndexFile file) {
-        return new Rollups(file, DIRECTORIES, SECTIONS, runs.size());
+        return new Rollups(file, DIRECTORIES, SECTIONS, ORDER, runs.size());
+    }
+
+    int levels() {
+        return runs.isEmpty() ? 0 : runs.getLast().level + 1;
+    }
+
+    /** The numbers of the sums of a level whose runs pass a test. */
+    BitSet matching(int level, Predicate<Run> test) {
+        BitSet numbers = new BitSet();
+        for (int s = 0; s < runs.size(); s++) {
+            numbers.set(s, runs.get(s).level == level && test.test(runs.get(s)));
+        }
+        return numbers;
     }
 
     byte[] encode() {
@@ -62,7 +86,7 @@ record Sums(List<Run> runs, boolean hasAllSections) implements Weighed {
         boolean hasAllSections = in.readVarint(1) == 1;
         List<Run> runs = new ArrayList<>();
         for (int count = in.readCount(); count > 0; count--) {
-            int level = in.readVarint(members);
+            int level = in.readVarint(Byte.MAX_VALUE);
             int from = in.readVarint(members);
             runs.add(new Run(level, from, from + in.readVarint(members - from)));
         }

@@ -12,20 +12,28 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Makes the {@link Sums} of a group of blocks, each from the sums below it. For one thread. */
+/**
+ * Makes the {@link Sums} of a group of blocks, each from the sums below it. Each length of run has
+ * two levels: the sums {@linkplain CoarseRollup#byService by service}, then the whole ones. For one
+ * thread.
+ */
 final class SumsBuilder {
 
-    /** The members in a run, by level. Level 0 has all. */
+    /** The members in a run, by its depth. The first has all. */
     private static final List<Integer> RUN_LENGTHS = List.of(Integer.MAX_VALUE, 16, 4, 1);
+
+    /** A sum by service is kept if it has at most this share of the bytes of the whole one. */
+    private static final double MAX_SHARE_BY_SERVICE = 0.7;
 
     private static final ByteBuffer LEFT_OUT = ByteBuffer.allocate(0);
 
     private final List<IndexFile> blocks;
     private final long maxBytes;
+    private final Runnable check;
     private final Map<Sums.Run, CoarseRollup> sums =
             new TreeMap<>(
                     Comparator.comparingInt(Sums.Run::level).thenComparingInt(Sums.Run::from));
-    private int levels = RUN_LENGTHS.size();
+    private int levels = 2 * RUN_LENGTHS.size();
 
     /**
      * Reads the blocks' rollups and adds them up.
@@ -35,29 +43,46 @@ final class SumsBuilder {
      */
     SumsBuilder(List<IndexFile> blocks, long maxBytes, Runnable check) throws IOException {
         this.blocks = blocks;
-        this.maxBytes = Math.max(0, maxBytes);
-        sum(new Sums.Run(0, 0, blocks.size()), check);
+        this.maxBytes = maxBytes;
+        this.check = check;
+        if (maxBytes > 0 && !blocks.isEmpty()) {
+            sum(0, 0, blocks.size());
+        }
     }
 
     /** Empty if a member has no rollup, or the sum is too large. */
-    private Optional<CoarseRollup> sum(Sums.Run run, Runnable check) throws IOException {
+    private Optional<CoarseRollup> sum(int depth, int from, int to) throws IOException {
         check.run();
-        if (run.to() - run.from() == 1) {
-            return CoarseRollup.of(blocks.get(run.from()));
+        boolean isMember = depth == RUN_LENGTHS.size() - 1;
+        if (!isMember && to - from <= RUN_LENGTHS.get(depth + 1)) {
+            return sum(depth + 1, from, to);
         }
-        int length = RUN_LENGTHS.get(run.level() + 1);
+        Optional<CoarseRollup> sum =
+                isMember ? CoarseRollup.of(blocks.get(from)) : sumOfParts(depth, from, to);
+        if (sum.isPresent() && 2 * depth < levels) {
+            CoarseRollup byService = sum.get().byService();
+            if (byService.bytes() <= MAX_SHARE_BY_SERVICE * sum.get().bytes()) {
+                keep(new Sums.Run(2 * depth, from, to), byService);
+            }
+            if (!isMember) {
+                keep(new Sums.Run(2 * depth + 1, from, to), sum.get());
+            }
+        }
+        return sum.filter(rollup -> rollup.bytes() <= maxBytes);
+    }
+
+    private Optional<CoarseRollup> sumOfParts(int depth, int from, int to) throws IOException {
+        int length = RUN_LENGTHS.get(depth + 1);
         List<Optional<CoarseRollup>> parts = new ArrayList<>();
-        for (int from = run.from(); from < run.to(); from += length) {
-            int to = Math.min(run.to(), from + length);
-            parts.add(sum(new Sums.Run(run.level() + 1, from, to), check));
+        for (int first = from; first < to; first += length) {
+            parts.add(sum(depth + 1, first, Math.min(to, first + length)));
         }
-        if (parts.size() == 1) {
-            return parts.getFirst();
-        }
-        if (parts.isEmpty() || parts.contains(Optional.<CoarseRollup>empty())) {
-            return Optional.empty();
-        }
-        CoarseRollup sum = CoarseRollup.sum(parts.stream().map(Optional::orElseThrow).toList());
+        return parts.stream().allMatch(Optional::isPresent)
+                ? Optional.of(CoarseRollup.sum(parts.stream().map(Optional::orElseThrow).toList()))
+                : Optional.empty();
+    }
+
+    private void keep(Sums.Run run, CoarseRollup sum) {
         if (run.level() < levels) {
             sums.put(run, sum);
         }
@@ -65,7 +90,6 @@ final class SumsBuilder {
             levels--;
             sums.keySet().removeIf(each -> each.level() >= levels);
         }
-        return Optional.of(sum).filter(_ -> sum.bytes() <= maxBytes);
     }
 
     /** The bytes of all sums before compression. */
@@ -75,7 +99,7 @@ final class SumsBuilder {
 
     /** Writes the sums, and returns their runs. */
     List<Sums.Run> write(IndexWriter out) throws IOException {
-        for (RollupSection section : RollupSection.ALL) {
+        for (RollupSection section : CoarseRollup.SUMMED) {
             for (CoarseRollup sum : sums.values()) {
                 ByteBuffer page = sum.sections().getOrDefault(section, LEFT_OUT);
                 out.page(Sums.SECTIONS, RollupPart.content(page));

@@ -133,7 +133,7 @@ final class RolledUpBlocks {
                         && !hasLongPeriods(file)
                         // A sum may have none for the part of a quarter in which the axis ends.
                         && (!Sums.areIn(file)
-                                || (Sums.of(file).hasAllSections()
+                                || (hasAllExemplars(file)
                                         && axis.endNanos() % ExemplarSlots.QUARTER_NANOS == 0));
         assertThat(text(plan, mixed, sameChoice))
                 .as("%s on %s", query, axis)
@@ -155,6 +155,20 @@ final class RolledUpBlocks {
             }
         }
         return false;
+    }
+
+    /** A sum makes do with the exemplars that its members have. */
+    private static boolean hasAllExemplars(IndexFile file) throws IOException {
+        Rollups rollups = Rollups.ofMembers(file);
+        for (int member = 0; member < rollups.count(); member++) {
+            for (int tier = 0; tier < RollupView.OPERATIONS.tiers(); tier++) {
+                var section = new RollupSection.OfExemplars(RollupView.OPERATIONS, tier);
+                if (rollups.bytes(member, section) == 0) {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 
     private void scan(BlockMeta block, MetricsPlan plan, PartialSeries series) throws IOException {

@@ -110,6 +110,7 @@ class RollupTest {
         asked.set(0, 22);
 
         assertThat(Sums.of(group).runs())
+                .filteredOn(run -> run.level() % 2 == 1)
                 .extracting(run -> run.to() - run.from())
                 .containsExactly(22, 16, 6, 4, 4, 4, 4, 4, 2);
         assertThat(answersOfBatches(group, asked, query, axis)).containsExactly(22);
@@ -120,6 +121,27 @@ class RollupTest {
                 .as("sums, then members")
                 .containsExactly(18, 3);
         assertThat(blocks.compare(group, asked, query, axis)).isEqualTo(21);
+    }
+
+    @Test
+    void sumsByServiceAnswerOnlyQueriesThatNeedNoNames() throws IOException {
+        for (int block = 0; block < 5; block++) {
+            index(traces(400, t -> "GET /" + t % 40).columns());
+        }
+        IndexFile group = blocks.group(10);
+        TimeAxis axis = TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, HOUR);
+        BitSet all = new BitSet();
+        all.set(0, 5);
+        List<Long> bytes = new ArrayList<>();
+
+        for (String by : List.of("resource.service.name", "name")) {
+            String query = "{ } | quantile_over_time(duration, .99) by (" + by + ")";
+            assertThat(blocks.compare(group, query, axis)).isEqualTo(5);
+            RollupQuery rollups = RollupQuery.of(RolledUpBlocks.plan(query, axis)).orElseThrow();
+            bytes.add(rollups.plan(group, all).getFirst().memoryBytes());
+        }
+
+        assertThat(bytes.getFirst()).isLessThan(bytes.getLast());
     }
 
     private static List<Integer> answersOfBatches(
