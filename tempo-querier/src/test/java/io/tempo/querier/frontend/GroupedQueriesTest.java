@@ -12,11 +12,13 @@ import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TagValues;
+import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -29,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,6 +39,8 @@ import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
 
 /** Queries over groups of blocks: their requests, and their results beside those of scans. */
 @Timeout(120)
@@ -297,6 +302,53 @@ final class GroupedQueriesTest {
             var listed = values(server, "name", 0, true, new ScanBudget(1));
             assertThat(listed.found().sorted()).hasSize(4);
             assertThat(listed.work().unreadable()).isEmpty();
+        }
+    }
+
+    @Test
+    void aPlanOverVeryManyBlocksHasOneJobForEachOlderBlock() throws Exception {
+        int blocks = 20_000;
+        List<BlockMeta> metas = new ArrayList<>();
+        for (int block = 0; block < blocks; block++) {
+            Instant end = Instant.ofEpochSecond(START / SECOND + 60L * block + 60);
+            metas.add(
+                    new BlockMeta(
+                            "vParquet5",
+                            new UUID(2, block),
+                            IndexKit.TENANT.value(),
+                            end.minusSeconds(60),
+                            end,
+                            1,
+                            700 << 20,
+                            1,
+                            7,
+                            1,
+                            1,
+                            List.of(),
+                            1,
+                            List.of(),
+                            List.of(),
+                            0));
+        }
+        SearchTask task =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery("{ }"),
+                        new SearchTask.Limits(START, END, 20, 3, 1 << 30));
+        BlockList list = new BlockList(Clock.systemUTC());
+        list.update(IndexKit.TENANT, metas, Set.of(), List.of(), Set.of());
+        try (Sources sources =
+                new SourceOpener(new IndexKit().recent, list, Clock.systemUTC())
+                        .open(IndexKit.TENANT)) {
+            List<Scope.StoredBlock> jobs =
+                    JobPlanner.plan(List.of(sources), task, 100 << 20, 8).stream()
+                            .map(job -> (Scope.StoredBlock) job.job().scope())
+                            .toList();
+
+            assertThat(jobs.size()).isBetween(blocks, 50_000 + blocks);
+            assertThat(jobs.getFirst()).isEqualTo(new Scope.StoredBlock(metas.getLast(), 0, 1));
+            assertThat(jobs.getLast()).isEqualTo(new Scope.StoredBlock(metas.getFirst(), 0, 7));
+            assertThat(jobs.stream().mapToInt(job -> job.toRowGroup() - job.fromRowGroup()).sum())
+                    .isEqualTo(7 * blocks);
         }
     }
 

@@ -515,12 +515,12 @@ final class IndexedQueriesTest {
     }
 
     @Test
-    void withoutRoomForHeadsAllIsScanned() throws Exception {
+    void withoutRoomForHeadsDayFilesStillExcludeBlocks() throws Exception {
         try (IndexKit.Server server = FORTNIGHT.new Server(8 << 10)) {
             String query = "{ span.request.id = \"1-5\" }";
             assertThat(search(server, FrontendKit.query(), query, START, START + DAY))
                     .containsExactly(traceOf(1, 5));
-            assertThat(server.reads.take()).noneMatch(key -> key.matches("@index/.*idx"));
+            assertThat(blocksRead(server)).hasSize(1);
         }
     }
 

@@ -64,7 +64,7 @@ public final class RollupAnswers {
             while (to < files.size() && bytes < MAX_OPEN_BYTES) {
                 bytes += files.get(to++).openBytes();
             }
-            try (Reservation open = selection.account().reserve(Purpose.LOOKUP)) {
+            try (Reservation open = selection.account().reserve(Purpose.RESULT)) {
                 open.force(bytes);
                 addTogether(query, selection, files.subList(from, to), all, withoutSections);
             }
