@@ -49,7 +49,7 @@ sealed interface RollupSection {
 
     /** Whether the content of a section follows from that of another. */
     static boolean follows(RollupSection section, RollupSection source) {
-        return section instanceof OfCounts coarser && source instanceof OfCounts finer
+        return (section instanceof OfCounts coarser && source instanceof OfCounts finer)
                 ? finer.view == coarser.view
                         && finer.tier == coarser.tier
                         && finer.layer.covers(coarser.layer)
