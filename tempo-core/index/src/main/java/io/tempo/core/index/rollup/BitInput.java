@@ -13,6 +13,11 @@ final class BitInput {
     private final int size;
     private long position;
 
+    /** The bits from the position on, of which so many are known to be within the bytes. */
+    private long window;
+
+    private int windowBits;
+
     /** Reads the remaining bytes of a buffer. */
     BitInput(ByteBuffer source) {
         this.bytes = source.slice().order(ByteOrder.LITTLE_ENDIAN);
@@ -25,6 +30,24 @@ final class BitInput {
      * @throws IOException if the bytes end or are not a code
      */
     long read(int order) throws IOException {
+        // Most codes have a few bits, so one load serves many.
+        int zeros = Long.numberOfTrailingZeros(window);
+        int bits = zeros + order;
+        int length = zeros + 1 + bits;
+        if (length > windowBits) {
+            long value = readFromBytes(order);
+            window = peek();
+            windowBits = (int) Math.min(MAX_BITS, (long) size * Byte.SIZE - position);
+            return value;
+        }
+        long rest = window >>> (zeros + 1);
+        window = rest >>> bits;
+        windowBits -= length;
+        position += length;
+        return (1L << bits) + (rest & ((1L << bits) - 1)) - (1L << order);
+    }
+
+    private long readFromBytes(int order) throws IOException {
         int zeros = Long.numberOfTrailingZeros(peek());
         int bits = zeros + order;
         position += zeros + 1;
