@@ -18,13 +18,15 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.Task;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -99,7 +101,8 @@ public final class BlockSelector {
                         });
         for (int i = 0; i < blocks.size(); i++) {
             BlockMeta meta = blocks.get(i).meta();
-            files.get(i).ifPresent(file -> selection.add(file, false, List.of(meta)));
+            files.get(i)
+                    .ifPresent(file -> selection.add(IndexedBlocks.of(file, false, List.of(meta))));
         }
         return selection;
     }
@@ -131,28 +134,65 @@ public final class BlockSelector {
     private BlockSelection open(List<BlockMeta> blocks, Window window) throws InterruptedException {
         BlockSelection selection =
                 new BlockSelection(reads, indexes, blocks, window, BlockSelection.NO_INDEX);
-        List<BlockMeta> left = add(selection, wanted(blocks, catalog -> catalog));
-        add(selection, wanted(left, all -> all.without(IndexEntry::isDayFile)));
-        add(selection, early(blocks.stream().filter(selection::isUncatalogued).toList()));
+        if (blocks.stream().allMatch(IndexStore::isRecent)) {
+            add(selection, early(blocks));
+        }
+        List<BlockMeta> left =
+                add(selection, wanted(untried(blocks, selection), IndexCatalog::fileOf));
+        add(selection, wanted(left, IndexCatalog::blockIndex));
+        add(selection, early(untried(blocks, selection)));
         return selection;
     }
 
-    /** Opens files; returns the blocks of the day files that could not be opened. */
+    private static List<BlockMeta> untried(List<BlockMeta> blocks, BlockSelection selection) {
+        return blocks.stream().filter(selection::isUncatalogued).toList();
+    }
+
+    /**
+     * Opens files; returns the blocks of the day files that could not be opened. The query holds as
+     * many as its memory allows: day files first, then those that describe the most data. It opens
+     * the others for each use.
+     */
     private List<BlockMeta> add(BlockSelection selection, List<Wanted> all)
             throws InterruptedException {
+        all.sort(
+                Comparator.comparing((Wanted each) -> !each.entry.isDayFile())
+                        .thenComparingLong(
+                                each -> -each.blocks.stream().mapToLong(BlockMeta::size).sum())
+                        .thenComparing(each -> each.entry.key()));
+        record Opening(Wanted wanted, boolean isHeld) {}
+        List<Opening> openings = new ArrayList<>();
+        long bytes = 0;
+        for (Wanted each : all) {
+            bytes += IndexStore.openBytes(each.entry);
+            boolean isHeld = reads.holdHeads(bytes);
+            if (isHeld || each.entry.isDayFile()) {
+                openings.add(new Opening(each, isHeld));
+            } else {
+                BlockMeta meta = each.blocks.getFirst();
+                int rowGroups = Math.clamp(meta.totalRecords(), 1, IndexFile.MAX_ROW_GROUPS);
+                selection.add(IndexedBlocks.unopened(indexes, each.entry, meta, rowGroups));
+            }
+        }
+        List<Optional<IndexedBlocks>> files =
+                reads.each(openings, each -> open(each.wanted, each.isHeld));
         List<BlockMeta> left = new ArrayList<>();
-        List<Wanted> wanted = withinMemory(all, selection);
-        List<Optional<IndexFile>> files = reads.each(wanted, each -> indexes.open(each.entry));
-        for (int i = 0; i < wanted.size(); i++) {
-            Wanted each = wanted.get(i);
+        for (int i = 0; i < openings.size(); i++) {
+            Wanted each = openings.get(i).wanted;
             each.blocks.forEach(meta -> selection.scanned(meta, BlockSelection.UNUSABLE));
-            files.get(i)
-                    .ifPresent(file -> selection.add(file, each.entry.isDayFile(), each.blocks));
+            files.get(i).ifPresent(selection::add);
             if (files.get(i).isEmpty() && each.entry.isDayFile()) {
                 left.addAll(each.blocks);
             }
         }
         return left;
+    }
+
+    private IndexedBlocks open(Wanted wanted, boolean isHeld) throws IOException {
+        IndexedBlocks file =
+                IndexedBlocks.of(
+                        indexes.open(wanted.entry), wanted.entry.isDayFile(), wanted.blocks);
+        return isHeld ? file : file.reopened(indexes, wanted.entry);
     }
 
     private List<Wanted> early(List<BlockMeta> uncatalogued) throws InterruptedException {
@@ -169,46 +209,20 @@ public final class BlockSelector {
                 .collect(Collectors.toCollection(ArrayList::new));
     }
 
-    private List<Wanted> wanted(List<BlockMeta> blocks, UnaryOperator<IndexCatalog> usable)
+    private List<Wanted> wanted(
+            List<BlockMeta> blocks, BiFunction<IndexCatalog, UUID, Optional<IndexEntry>> fileOf)
             throws InterruptedException {
         List<String> tenants = blocks.stream().map(BlockMeta::tenantId).distinct().toList();
         List<Optional<IndexCatalog>> catalogs =
-                reads.each(tenants, tenant -> usable.apply(indexes.catalog(new TenantId(tenant))));
+                reads.each(tenants, tenant -> indexes.catalog(new TenantId(tenant)));
         // By identity, since the hash of an entry takes all its blocks.
         IdentityHashMap<IndexEntry, Wanted> byEntry = new IdentityHashMap<>();
         for (BlockMeta meta : blocks) {
             catalogs.get(tenants.indexOf(meta.tenantId()))
-                    .flatMap(catalog -> catalog.fileOf(meta.blockId()))
+                    .flatMap(catalog -> fileOf.apply(catalog, meta.blockId()))
                     .map(entry -> byEntry.computeIfAbsent(entry, Wanted::new))
                     .ifPresent(wanted -> wanted.blocks.add(meta));
         }
         return new ArrayList<>(byEntry.values());
-    }
-
-    /**
-     * The files whose heads the query holds: day files first, then those that describe the most
-     * data. The other indexes of blocks are opened for each use.
-     */
-    private List<Wanted> withinMemory(List<Wanted> wanted, BlockSelection selection) {
-        wanted.sort(
-                Comparator.comparing((Wanted each) -> !each.entry.isDayFile())
-                        .thenComparingLong(
-                                each -> -each.blocks.stream().mapToLong(BlockMeta::size).sum())
-                        .thenComparing(each -> each.entry.key()));
-        List<Wanted> kept = new ArrayList<>();
-        long bytes = 0;
-        for (Wanted each : wanted) {
-            bytes += Math.min(each.entry.size(), IndexFile.TAIL_BYTES);
-            if (reads.holdHeads(bytes)) {
-                kept.add(each);
-            } else if (!each.entry.isDayFile()) {
-                selection.add(each.entry, each.blocks.getFirst());
-            } else {
-                for (BlockMeta meta : each.blocks) {
-                    selection.scanned(meta, "the query has no memory for more index files");
-                }
-            }
-        }
-        return kept;
     }
 }

@@ -47,9 +47,13 @@ sealed interface RollupSection {
      */
     List<RollupSection> ALL = Stream.concat(BASIC.stream(), FINE.stream()).toList();
 
-    /** The place of a section in {@link #ALL}; -1 if it is never stored. */
-    static int number(RollupSection section) {
-        return ALL.indexOf(section);
+    /** Whether the content of a section follows from that of another. */
+    static boolean follows(RollupSection section, RollupSection source) {
+        return (section instanceof OfCounts coarser && source instanceof OfCounts finer)
+                ? finer.view == coarser.view
+                        && finer.tier == coarser.tier
+                        && finer.layer.covers(coarser.layer)
+                : section.equals(source);
     }
 
     private static List<RollupSection> basic() {

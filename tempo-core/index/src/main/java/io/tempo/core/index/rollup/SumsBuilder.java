@@ -1,0 +1,113 @@
+package io.tempo.core.index.rollup;
+
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexWriter;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Makes the {@link Sums} of a group of blocks, each from the sums below it. Each length of run has
+ * two levels: the sums {@linkplain CoarseRollup#byService by service}, then the whole ones. For one
+ * thread.
+ */
+final class SumsBuilder {
+
+    /** The members in a run, by its depth. The first has all. */
+    private static final List<Integer> RUN_LENGTHS = List.of(Integer.MAX_VALUE, 16, 4, 1);
+
+    /** A sum by service is kept if it has at most this share of the bytes of the whole one. */
+    private static final double MAX_SHARE_BY_SERVICE = 0.7;
+
+    private static final ByteBuffer LEFT_OUT = ByteBuffer.allocate(0);
+
+    private final List<IndexFile> blocks;
+    private final long maxBytes;
+    private final Runnable check;
+    private final Map<Sums.Run, CoarseRollup> sums =
+            new TreeMap<>(
+                    Comparator.comparingInt(Sums.Run::level).thenComparingInt(Sums.Run::from));
+    private int levels = 2 * RUN_LENGTHS.size();
+
+    /**
+     * Reads the blocks' rollups and adds them up.
+     *
+     * @param maxBytes of all sums, which stay in memory. Beyond it, the shortest runs get none
+     * @param check throws if the work was cancelled
+     */
+    SumsBuilder(List<IndexFile> blocks, long maxBytes, Runnable check) throws IOException {
+        this.blocks = blocks;
+        this.maxBytes = maxBytes;
+        this.check = check;
+        if (maxBytes > 0 && !blocks.isEmpty()) {
+            sum(0, 0, blocks.size());
+        }
+    }
+
+    /** Empty if a member has no rollup, or the sum is too large. */
+    private Optional<CoarseRollup> sum(int depth, int from, int to) throws IOException {
+        check.run();
+        boolean isMember = depth == RUN_LENGTHS.size() - 1;
+        if (!isMember && to - from <= RUN_LENGTHS.get(depth + 1)) {
+            return sum(depth + 1, from, to);
+        }
+        Optional<CoarseRollup> sum =
+                isMember ? CoarseRollup.of(blocks.get(from)) : sumOfParts(depth, from, to);
+        if (sum.isPresent() && 2 * depth < levels) {
+            CoarseRollup byService = sum.get().byService();
+            if (byService.bytes() <= MAX_SHARE_BY_SERVICE * sum.get().bytes()) {
+                keep(new Sums.Run(2 * depth, from, to), byService);
+            }
+            if (!isMember) {
+                keep(new Sums.Run(2 * depth + 1, from, to), sum.get());
+            }
+        }
+        return sum.filter(rollup -> rollup.bytes() <= maxBytes);
+    }
+
+    private Optional<CoarseRollup> sumOfParts(int depth, int from, int to) throws IOException {
+        int length = RUN_LENGTHS.get(depth + 1);
+        List<Optional<CoarseRollup>> parts = new ArrayList<>();
+        for (int first = from; first < to; first += length) {
+            parts.add(sum(depth + 1, first, Math.min(to, first + length)));
+        }
+        return parts.stream().allMatch(Optional::isPresent)
+                ? Optional.of(CoarseRollup.sum(parts.stream().map(Optional::orElseThrow).toList()))
+                : Optional.empty();
+    }
+
+    private void keep(Sums.Run run, CoarseRollup sum) {
+        if (run.level() < levels) {
+            sums.put(run, sum);
+        }
+        while (bytes() > maxBytes) {
+            levels--;
+            sums.keySet().removeIf(each -> each.level() >= levels);
+        }
+    }
+
+    /** The bytes of all sums before compression. */
+    private long bytes() {
+        return sums.values().stream().mapToLong(CoarseRollup::bytes).sum();
+    }
+
+    /** Writes the sums, and returns their runs. */
+    List<Sums.Run> write(IndexWriter out) throws IOException {
+        for (RollupSection section : CoarseRollup.SUMMED) {
+            for (CoarseRollup sum : sums.values()) {
+                ByteBuffer page = sum.sections().getOrDefault(section, LEFT_OUT);
+                out.page(Sums.SECTIONS, RollupPart.content(page));
+            }
+        }
+        for (CoarseRollup sum : sums.values()) {
+            out.page(Sums.DIRECTORIES, RollupPart.content(sum.directory()));
+        }
+        return List.copyOf(sums.keySet());
+    }
+}
