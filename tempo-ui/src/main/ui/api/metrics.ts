@@ -1,3 +1,4 @@
+import { wordsOf } from '../query/tokens';
 import { reportPartial } from '../state/partial';
 import type { Range } from '../state/range';
 import type { Progress } from '../state/work';
@@ -37,6 +38,8 @@ const ROUND = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
 const MOST_STEPS = 90;
 /** A query over more than this may take long enough to show its progress. */
 const LONG_SECONDS = 6 * 3600;
+/** Beyond this, the server estimates what indexes cannot answer over such a range, and says so. */
+const SCAN_LIMIT = 'scan_traces=20000000';
 
 interface MetricsRequest {
   q: string;
@@ -48,9 +51,21 @@ interface MetricsRequest {
 
 /** The response to a query, with the reason if it is partial. */
 function askMetrics(parameters: MetricsRequest, signal?: AbortSignal): Promise<MetricsAnswer> {
-  return signal && parameters.end - parameters.start > LONG_SECONDS
-    ? streamMetrics(parameters, signal)
-    : fetchMetrics(parameters, signal);
+  if (parameters.end - parameters.start <= LONG_SECONDS) {
+    return fetchMetrics(parameters, signal);
+  }
+  const bounded = { ...parameters, q: withHint(parameters.q, SCAN_LIMIT) };
+  return signal ? streamMetrics(bounded, signal) : fetchMetrics(bounded, signal);
+}
+
+/** Adds a hint to a query. If the query has that hint already, its own value counts. */
+export function withHint(query: string, hint: string): string {
+  const words = wordsOf(query);
+  const open = words.map(({ text }) => text).lastIndexOf('(');
+  const close = words.at(-1);
+  return close?.text === ')' && words[open - 1]?.text === 'with'
+    ? `${query.slice(0, close.from)}, ${hint}${query.slice(close.from)}`
+    : `${query} with (${hint})`;
 }
 
 async function fetchMetrics(parameters: MetricsRequest, signal?: AbortSignal): Promise<MetricsAnswer> {

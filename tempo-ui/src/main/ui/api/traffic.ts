@@ -43,9 +43,7 @@ async function weighted<T>(query: string, ask: (query: string) => Promise<T>, si
       return plain;
     }
   }
-  const answer = await ask(
-    /\bwith \([^()]*\)$/.test(query) ? `${query.slice(0, -1)}, ${HINT})` : `${query} with (${HINT})`,
-  );
+  const answer = await ask(stored.withHint(query, HINT));
   reportNote(
     'These traces were sampled. Charts and tables estimate all requests by the threshold in the trace state; lists count only stored traces.',
   );

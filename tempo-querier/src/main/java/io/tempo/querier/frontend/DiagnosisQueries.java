@@ -4,11 +4,14 @@ import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.LinkedListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Multimaps;
+import com.google.common.collect.Sets;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.index.file.Weighed;
 import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.tracerows.SummedRows;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
@@ -16,6 +19,7 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResult;
+import io.tempo.querier.frontend.index.SummedRowsReader;
 import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.Job;
@@ -30,11 +34,13 @@ import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -101,9 +107,22 @@ public final class DiagnosisQueries {
             List<SourceFragments> scopes,
             BiConsumer<SourceFragments, RowsResult> answers)
             throws InterruptedException {
-        RowsTask task = new RowsTask(query);
+        ask(_ -> query, scopes, answers);
+    }
+
+    /** As the other {@code ask}, with a query that depends on the source. */
+    public void ask(
+            Function<SourceFragments, RowsQuery> queries,
+            List<SourceFragments> scopes,
+            BiConsumer<SourceFragments, RowsResult> answers)
+            throws InterruptedException {
+        if (scopes.isEmpty()) {
+            return;
+        }
+        Map<RowsQuery, RowsTask> tasks = new IdentityHashMap<>();
         List<PlannedJob> jobs = new ArrayList<>();
         for (SourceFragments one : scopes) {
+            RowsTask task = tasks.computeIfAbsent(queries.apply(one), RowsTask::new);
             String name =
                     one.source() instanceof Scope.Partitions some
                             ? some.name()
@@ -118,9 +137,45 @@ public final class DiagnosisQueries {
                     Bounds times = new Bounds(done.startNanos(), done.endNanos());
                     answers.accept(
                             new SourceFragments(job.tenant(), job.scope(), times, TraceIds.NONE),
-                            task.answerOf(result).rows());
+                            ((RowsTask) job.task()).answerOf(result).rows());
                 };
-        session.run(task, jobs, merger, _ -> {});
+        session.run(jobs.getFirst().job().task(), jobs, merger, _ -> {});
+    }
+
+    /**
+     * Reads the sums that day files have of some sources, and returns the sources that were in none
+     * of them.
+     *
+     * @param sums as for {@link SummedRowsReader#read}
+     */
+    public <T extends Weighed> List<SourceFragments> readSums(
+            SummedRows<T> section,
+            List<SourceFragments> wanted,
+            BiConsumer<T, Map<Integer, BlockMeta>> sums)
+            throws InterruptedException {
+        Set<BlockMeta> summed = Sets.newIdentityHashSet();
+        for (Sources ofTenant : session.sources()) {
+            List<BlockMeta> blocks =
+                    wanted.stream()
+                            .filter(source -> source.tenant().equals(ofTenant.tenant()))
+                            .flatMap(source -> source.stored().stream())
+                            .toList();
+            if (!blocks.isEmpty()) {
+                session.summedRows(ofTenant)
+                        .read(
+                                section,
+                                blocks,
+                                sums.andThen((_, own) -> summed.addAll(own.values())));
+            }
+        }
+        return wanted.stream()
+                .filter(one -> one.stored().filter(summed::contains).isEmpty())
+                .toList();
+    }
+
+    /** Returns how many jobs have had a result so far, including cached ones. */
+    public int jobs() {
+        return session.mergedJobs();
     }
 
     /**

@@ -16,6 +16,7 @@ import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.index.IndexReads;
+import io.tempo.querier.frontend.index.SummedRowsReader;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.RowsTask;
@@ -62,6 +63,7 @@ final class QuerySession implements AutoCloseable {
     private QueryRun.Progress ended = NOTHING;
     private QueryRun running;
     private int retried;
+    private int mergedJobs;
     private long held;
     private long maxBytes;
     private Throwable failure;
@@ -177,6 +179,11 @@ final class QuerySession implements AutoCloseable {
         return new BlockSelector(services.indexes, indexReads);
     }
 
+    /** Reads the sums that day files have of the stored blocks of a tenant. */
+    SummedRowsReader summedRows(Sources ofTenant) {
+        return new SummedRowsReader(services.indexes, indexReads, ofTenant.tenant(), ofTenant.blocks());
+    }
+
     /** The stored blocks in the window of a task, without what indexes exclude. */
     BlockSelection select(Task.OfTables<?> task) throws InterruptedException {
         return selector().select(blocks(), task);
@@ -288,6 +295,7 @@ final class QuerySession implements AutoCloseable {
             run.await(
                     admission,
                     (job, result) -> {
+                        mergedJobs++;
                         cached.beforeMerge(job, result);
                         plan.merger().merge(job, result);
                         hold(plan.merger().memoryBytes());
@@ -373,6 +381,11 @@ final class QuerySession implements AutoCloseable {
         if (!planMemory.awaitAnswer(bytes, query::check)) {
             throw MemoryRefusedException.overloaded("there is no memory for the ids of split traces");
         }
+    }
+
+    /** How many jobs have had a result so far, including cached ones. */
+    int mergedJobs() {
+        return mergedJobs;
     }
 
     /** What was done so far. */

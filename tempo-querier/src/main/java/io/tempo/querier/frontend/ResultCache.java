@@ -18,6 +18,7 @@ import io.tempo.core.storage.blocks.CacheMetrics;
 import io.tempo.querier.job.CachedResult;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.Task;
@@ -29,7 +30,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The results of scans of stored blocks, within a number of bytes. Blocks never change, so a query
+ * The results of jobs on stored blocks, within a number of bytes. Blocks never change, so a query
  * that is repeated, also with a window that has moved on, scans only new blocks and those at the
  * window's edges. Thread-safe.
  *
@@ -177,7 +178,12 @@ public final class ResultCache {
 
     /** A result holds only for the traces that its job had; a digest stands for their ids. */
     private static Object questionOf(Job job) {
-        Object question = job.task() instanceof Task.OfTables<?> task ? task.key() : job.task();
+        Object question =
+                switch (job.task()) {
+                    case Task.OfTables<?> task -> task.key();
+                    case RowsTask task -> task.key();
+                    default -> job.task();
+                };
         if (job.scope() instanceof Scope.StoredBlock block
                 && !block.stripes().equals(Stripes.ALL)) {
             question = List.of(question, block.stripes());
@@ -198,7 +204,7 @@ public final class ResultCache {
         return maxBytes > 0
                 && (job.task() instanceof Task.OfTables<?> task
                         ? task.isCacheable()
-                        : job.task() instanceof Task.FindSplit)
+                        : job.task() instanceof Task.FindSplit || job.task() instanceof RowsTask)
                 && isOfBlocks(job.scope())
                 && blocks.isCurrent(job.tenant());
     }

@@ -33,6 +33,7 @@ final class SeriesMerger implements Merger {
     private final int maxSeries;
     private SeriesTask task;
     private PartialSeries all;
+    private Optional<ScanSample> sample = Optional.empty();
 
     /** The answer has at most {@code maxSeries} series; 0 for no limit. */
     SeriesMerger(QuerySession session, SeriesTask task, int maxSeries) {
@@ -59,7 +60,15 @@ final class SeriesMerger implements Merger {
         boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
         ToIntFunction<QueryRun> complete =
                 run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
-        List<PlannedJob> jobs = task.needsWholeTraces() ? withJoins(scans, answered) : scans;
+        sample =
+                task.scanLimit()
+                        .flatMap(
+                                traces ->
+                                        ScanSample.of(scans, task.plan().request().axis(), traces));
+        List<PlannedJob> jobs =
+                sample.isPresent()
+                        ? sample.get().scans()
+                        : task.needsWholeTraces() ? withJoins(scans, answered) : scans;
         session.run(
                 task, jobs, this, run -> partial.changed(() -> finish(complete.applyAsInt(run))));
         if (mayRepeat && all.rareSides() != 0) {
@@ -113,7 +122,11 @@ final class SeriesMerger implements Merger {
 
     @Override
     public void merge(PlannedJob job, JobResult result) {
-        all.add(task.answerOf(result).series());
+        PartialSeries series = task.answerOf(result).series();
+        if (sample.isPresent() && job.job().scope().isStored()) {
+            series.scale(sample.get().factors());
+        }
+        all.add(series);
     }
 
     @Override
@@ -137,7 +150,8 @@ final class SeriesMerger implements Merger {
                 shown,
                 fromInterval,
                 truncated,
-                all.warnings(),
+                Stream.concat(all.warnings().stream(), sample.map(ScanSample::warning).stream())
+                        .toList(),
                 session.work());
     }
 

@@ -1,6 +1,32 @@
 package io.tempo.querier.job;
 
+import com.google.common.base.Suppliers;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+
 import io.tempo.querier.diagnosis.count.RowsQuery;
 
-/** Answers a query of the diagnosis from the rows of a source. */
-public record RowsTask(RowsQuery question) implements Task<Answer.Rows> {}
+import java.util.function.Supplier;
+
+/** Answers a query of the diagnosis from the rows of a source. Immutable. */
+public final class RowsTask implements Task<Answer.Rows> {
+    private final RowsQuery question;
+    private final Supplier<HashCode> digest;
+
+    public RowsTask(RowsQuery question) {
+        this.question = question;
+        this.digest = Suppliers.memoize(() -> Hashing.sha256().hashBytes(question.toBytes()));
+    }
+
+    public RowsQuery question() {
+        return question;
+    }
+
+    /**
+     * Returns the key under which results are cached: a digest of the serialized query, which is
+     * all that a querier knows of it. The query itself can hold megabytes of Bloom filters.
+     */
+    public Object key() {
+        return digest.get();
+    }
+}

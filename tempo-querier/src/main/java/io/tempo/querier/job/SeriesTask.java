@@ -78,6 +78,11 @@ public int wholeSides() { return wholeSides; }
 /** Whether only a share of the traces counts. */
 public boolean isOfSubset() { return subset < 1; }
 
+    /** About how many stored traces the query may scan before it samples; empty for no limit. */
+    public Optional<Long> scanLimit() {
+        return parsed.hints().findInt("scan_traces").filter(traces -> traces > 0 && !plan.comparesAttributes());
+    }
+
     @Override
     public boolean usesIndex() {
         return parsed.hints().usesIndex();

@@ -95,6 +95,24 @@ public final class CountTable {
     }
 
     /**
+     * Adds the counts of those steps of another table that begin from {@code fromSecond} to before
+     * {@code toSecond}. Each is added to the step of this table in which it begins.
+     */
+    public void add(CountTable other, long fromSecond, long toSecond) {
+        other.tallies.forEach(
+                (stratum, tally) -> {
+                    if (plan.counts(stratum.kind())) {
+                        tally.addTo(() -> tally(stratum), plan, other.plan, fromSecond, toSecond);
+                    }
+                });
+    }
+
+    /** Adds the scaled counts of a sample, which must have the same time range and steps. */
+    public void add(CountTable sample, Expansion expansion) {
+        sample.tallies.forEach((stratum, tally) -> tally(stratum).add(tally, plan, expansion));
+    }
+
+    /**
      * Returns the counter for a group, and creates it if needed. Beyond 5,000 groups of a kind, or
      * 64 messages of an error, this is a counter that several operations or messages share.
      */

@@ -1,9 +1,11 @@
 package io.tempo.core.counts;
 
+import com.google.common.base.Suppliers;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 
 import java.io.IOException;
+import java.util.function.Supplier;
 
 /** The counts of one {@link Stratum} by time step and duration bin. Not thread-safe. */
 public final class Tally {
@@ -20,6 +22,11 @@ public final class Tally {
     /** Returns the earliest Unix second at which anything was counted. */
     public long firstSecond() {
         return firstSecond;
+    }
+
+    /** Returns the latest Unix second at which anything was counted. */
+    public long lastSecond() {
+        return lastSecond;
     }
 
     /** Returns the counts by step and duration bin. */
@@ -64,6 +71,44 @@ public final class Tally {
             firstSecond = first;
             lastSecond = Math.max(lastSecond, other.lastSecond);
         }
+    }
+
+    /**
+     * Adds the counts of the steps that begin from {@code fromSecond} to before {@code toSecond} to
+     * a tally, which is requested only if there are any. {@code own} has this tally's steps.
+     */
+    void addTo(
+            Supplier<Tally> target, CountPlan plan, CountPlan own, long fromSecond, long toSecond) {
+        Supplier<Tally> sum = Suppliers.memoize(target::get);
+        cells.forEach(
+                (step, bin, more) -> {
+                    long second = own.startSecond() + step * own.stepSeconds();
+                    if (second >= fromSecond && second < toSecond) {
+                        Tally to = sum.get();
+                        to.cells.add(plan.stepOf(second), bin, more);
+                        to.count += more;
+                        to.firstSecond = Math.min(to.firstSecond, Math.max(second, firstSecond));
+                        long last = Math.min(second + own.stepSeconds() - 1, lastSecond);
+                        to.lastSecond = Math.max(to.lastSecond, last);
+                    }
+                });
+    }
+
+    /** Adds the scaled counts of a sample that has the steps of {@code plan}. */
+    void add(Tally sample, CountPlan plan, Expansion expansion) {
+        // Counts are whole numbers. Carrying the remainder over keeps their total right.
+        double[] remainder = {0};
+        sample.cells.forEach(
+                (sampledStep, bin, more) ->
+                        expansion.expand(
+                                (int) sampledStep,
+                                (step, weight) -> {
+                                    remainder[0] += weight * (double) more;
+                                    long whole = Math.round(remainder[0]);
+                                    remainder[0] -= (double) whole;
+                                    long second = plan.startSecond() + step * plan.stepSeconds();
+                                    add(plan, second, bin, whole);
+                                }));
     }
 
     /**

@@ -71,11 +71,21 @@ final class AffectedCalls {
 
     /**
      * Returns whether a similar share of the calls was already slow or failing before the
-     * selection's time range.
+     * selection's time range. That takes a scan, so it looks back less far on a busy server, and is
+     * false for a long range.
      */
     boolean areUsual(Selection selection) throws InterruptedException {
         long step = selection.seconds();
         long back = Math.min(USUAL_TIME, selection.startSeconds() / step) * step;
+        while (back > 0
+                && session.isLong(
+                        selection.during(
+                                selection.startSeconds() - back, selection.endSeconds()))) {
+            back -= step;
+        }
+        if (back == 0) {
+            return false;
+        }
         Selection time = selection.during(selection.startSeconds() - back, selection.endSeconds());
         double[] hit = count(calls.bad(), time.axis(step));
         double[] all = count(calls.all(), time.axis(step));

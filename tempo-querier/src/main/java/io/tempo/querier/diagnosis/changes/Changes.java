@@ -19,6 +19,7 @@ import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.HighCardinalityNames;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.population.Population;
+import io.tempo.querier.diagnosis.population.SampleLimit;
 import io.tempo.querier.diagnosis.population.ServiceNames;
 
 import java.util.ArrayList;
@@ -74,10 +75,17 @@ public final class Changes {
      */
     public static Changes between(DiagnosisSession session, Selection current, Selection baseline)
             throws InterruptedException {
+        return between(session, current, baseline, SampleLimit.COMPARED);
+    }
+
+    /** As the other {@code between}, with another limit on the blocks that each side reads. */
+    public static Changes between(
+            DiagnosisSession session, Selection current, Selection baseline, SampleLimit limit)
+            throws InterruptedException {
         Kind[] kinds = ComparedSamples.KINDS.toArray(Kind[]::new);
         return new Changes(
-                Population.of(session, current, current.seconds(), kinds),
-                Population.of(session, baseline, baseline.seconds(), kinds));
+                Population.of(session, current, limit, current.seconds(), kinds),
+                Population.of(session, baseline, limit, baseline.seconds(), kinds));
     }
 
     /**

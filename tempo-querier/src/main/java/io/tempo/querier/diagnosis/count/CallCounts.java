@@ -14,8 +14,10 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToDoubleFunction;
 
 /**
  * Counts the calls between services and the requests that each service receives, for the service
@@ -56,9 +58,15 @@ public final class CallCounts {
         return groups.computeIfAbsent(group, _ -> new Histogram());
     }
 
-    /** Adds the counts of other spans. */
-    public void add(CallCounts other) {
-        other.groups.forEach((group, durations) -> durations.forEach(of(group)::add));
+    /** Adds the counts of other spans, each of which represents {@code weight} times as many. */
+    public void add(CallCounts other, double weight) {
+        if (weight > 0) {
+            other.groups.forEach(
+                    (group, durations) ->
+                            durations.forEach(
+                                    of(new Group(group.service, group.call, weight * group.weight))
+                                            ::add));
+        }
     }
 
     /**
@@ -123,21 +131,28 @@ public final class CallCounts {
      * saw no call at all. This method subtracts the unanswered call, and adds a call between the
      * two services. It follows the rules of {@link io.tempo.core.calls.Calls}.
      *
-     * @param weight how many stored traces each joined trace stands for
+     * @param weights by the key of a source, how many stored spans each of its joined spans stands
+     *     for; 0 if its spans were not counted
      */
-    public void addLinks(FragmentJoin join, CountPlan plan, double weight) {
+    public void addLinks(FragmentJoin join, CountPlan plan, ToDoubleFunction<Object> weights) {
         Map<String, CallTarget> targets = new HashMap<>();
         for (int trace = 0; trace < join.size(); trace++) {
             if (!join.isSplit(trace)) {
                 continue;
             }
-            OrphanParents boundarySpans = new OrphanParents(join.fragments(trace));
+            List<FragmentJoin.Fragment> fragments = join.fragments(trace);
+            OrphanParents boundarySpans = new OrphanParents(fragments);
             Set<BoundarySpan> answered = new HashSet<>();
             for (OrphanParents.Orphan orphan : boundarySpans.orphans()) {
-                BoundarySpan parent = boundarySpans.parentOf(orphan);
-                if (parent == null) {
+                OrphanParents.Orphan found = boundarySpans.findParent(orphan);
+                if (found == null) {
                     continue;
                 }
+                BoundarySpan parent = found.span();
+                double ofParent =
+                        weights.applyAsDouble(fragments.get(found.fragment()).source().source());
+                double ofChild =
+                        weights.applyAsDouble(fragments.get(orphan.fragment()).source().source());
                 SpanType.Call own = parent.type().call();
                 CallTarget target =
                         own == null
@@ -145,21 +160,21 @@ public final class CallCounts {
                                 : targets.computeIfAbsent(own.target(), CallTarget::parse);
                 boolean isOpen = target != null && target.kind() != CallTarget.Kind.SERVICE;
                 if (plan.covers(orphan.span().second())) {
-                    addAnswer(parent.type(), isOpen ? target : null, orphan.span(), weight);
+                    addAnswer(parent.type(), isOpen ? target : null, orphan.span(), ofParent);
                     SpanType child = orphan.span().type();
                     // A sidecar proxy's only span was counted as a call to an unknown target.
                     // Subtract that call, now that the span turns out to answer another service.
                     if (child.call() != null
                             && child.call().target().equals(UNKNOWN)
                             && !child.service().equals(parent.type().service())) {
-                        takeBack(orphan.span(), weight);
+                        takeBack(orphan.span(), ofChild);
                     }
                 }
                 if (isOpen
                         && answers(orphan.span().type(), parent.type())
                         && plan.covers(parent.second())
                         && answered.add(parent)) {
-                    takeBack(parent, weight);
+                    takeBack(parent, ofParent);
                 }
             }
         }
@@ -174,7 +189,7 @@ public final class CallCounts {
     /** Counts {@code span} as a call from the service of its parent, if their services differ. */
     private void addAnswer(SpanType parent, CallTarget named, BoundarySpan span, double weight) {
         SpanType child = span.type();
-        if (child.service().equals(parent.service())) {
+        if (weight == 0 || child.service().equals(parent.service())) {
             return;
         }
         boolean parentIsWorse =
@@ -197,6 +212,9 @@ public final class CallCounts {
     }
 
     private void takeBack(BoundarySpan span, double weight) {
+        if (weight == 0) {
+            return;
+        }
         SpanType type = span.type();
         SpanType.Call call = type.call();
         double each = weight * type.adjustedCount();

@@ -23,6 +23,11 @@ public record Count(double value, double estimated) {
         return new Count(value + other.value, estimated + other.estimated);
     }
 
+    /** Returns this count scaled up, which makes all of it an estimate. */
+    public Count times(double factor) {
+        return factor == 1 ? this : of(factor * value, false);
+    }
+
     /** Returns a count with the same value that is marked as an estimate. */
     public Count marked() {
         return new Count(value, Math.max(1, estimated));

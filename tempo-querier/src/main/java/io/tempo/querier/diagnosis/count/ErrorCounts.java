@@ -6,7 +6,10 @@ import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.Verdict;
 import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Expansion;
 import io.tempo.core.counts.Stratum;
+import io.tempo.core.counts.Tally;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.ErrorRow;
@@ -15,6 +18,7 @@ import io.tempo.core.tempopb.TraceCause;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -152,10 +156,17 @@ public final class ErrorCounts {
 
     /** Adds the errors of other traces. */
     public void add(ErrorCounts other) {
-        other.tallies.forEach((key, more) -> tally(key, more.fields()).add(more));
-        other.totals.forEach((outcome, count) -> totals.merge(outcome, count, Count::plus));
-        other.passedOn.forEach((key, weight) -> addTo(passedOn, key, weight));
-        other.withoutCallees.forEach((key, weight) -> addTo(withoutCallees, key, weight));
+        add(other, Expansion.NONE);
+    }
+
+    /** Adds the scaled errors of a sampled block. */
+    public void add(ErrorCounts other, Expansion expansion) {
+        double weight = expansion.weight();
+        other.tallies.forEach((key, more) -> tally(key, more.fields()).add(more, expansion));
+        other.totals.forEach(
+                (outcome, count) -> totals.merge(outcome, count.times(weight), Count::plus));
+        other.passedOn.forEach((key, count) -> addTo(passedOn, key, weight * count));
+        other.withoutCallees.forEach((key, count) -> addTo(withoutCallees, key, weight * count));
         repeated.addAll(other.repeated);
         traces += other.traces;
         isCut |= other.isCut;
@@ -182,6 +193,51 @@ public final class ErrorCounts {
             totals.clear();
             totals.putAll(sample.totals);
         }
+    }
+
+    /**
+     * Corrects the estimates from a sample of blocks with a ratio estimator. If the precomputed
+     * counts of the sampled blocks, scaled up in the same way, have half as many traces with an
+     * error as those of all blocks, its estimate is doubled. Precomputed counts do not join split
+     * traces, but that error is on both sides of the ratio.
+     *
+     * @param inAll must have the steps in which these errors were counted
+     */
+    public void calibrate(CountTable inSample, CountTable inAll) {
+        Set<Object> lumped = new HashSet<>();
+        for (Stratum error : inAll.tallies().keySet()) {
+            if (error.message() == 0) {
+                lumped.add(error.error() == 0 ? error.service() : error.error());
+            }
+        }
+        Map<Outcome, Double> before = sumsByOutcome();
+        tallies.forEach(
+                (key, tally) -> {
+                    Stratum error = Stratum.of(key.error);
+                    Tally sampled = inSample.tallies().get(error);
+                    Tally all = inAll.tallies().get(error);
+                    if (sampled != null
+                            && all != null
+                            && Stream.of(error.error(), error.service(), "")
+                                    .noneMatch(lumped::contains)) {
+                        tally.calibrate((double) all.count() / (double) sampled.count(), all);
+                    }
+                });
+        Map<Outcome, Double> after = sumsByOutcome();
+        totals.replaceAll(
+                (outcome, count) ->
+                        before.get(outcome) == 0
+                                ? count
+                                : count.times(after.get(outcome) / before.get(outcome)));
+    }
+
+    private Map<Outcome, Double> sumsByOutcome() {
+        return Maps.toMap(
+                EnumSet.allOf(Outcome.class),
+                outcome ->
+                        tallies.values().stream()
+                                .mapToDouble(one -> one.requests(outcome).value())
+                                .sum());
     }
 
     /** Returns the counts and examples of each distinct error, as an unmodifiable map. */

@@ -2,6 +2,8 @@ package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.Verdict;
+import io.tempo.core.counts.Expansion;
+import io.tempo.core.counts.Tally;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.ErrorRow;
@@ -190,14 +192,46 @@ public final class ErrorTally {
 
     /** Adds the errors of other traces. */
     public void add(ErrorTally other) {
-        other.outcomes.forEach((outcome, count) -> outcomes.merge(outcome, count, Count::plus));
-        other.values.forEach((field, more) -> values.get(field).add(more));
-        other.steps.forEach((step, both) -> addTo(steps, step, both[0], both[1]));
-        other.complete.forEach((step, both) -> addTo(complete, step, both[0], both[1]));
+        add(other, Expansion.NONE);
+    }
+
+    /** Adds the scaled errors of a sampled block. */
+    void add(ErrorTally other, Expansion expansion) {
+        double weight = expansion.weight();
+        other.outcomes.forEach(
+                (outcome, count) -> outcomes.merge(outcome, count.times(weight), Count::plus));
+        other.values.forEach((field, more) -> values.get(field).add(more, weight));
+        other.steps.forEach(
+                (sampled, both) ->
+                        expansion.expand(
+                                sampled,
+                                (step, own) -> addTo(steps, step, own * both[0], own * both[1])));
+        other.complete.forEach(
+                (step, both) -> addTo(complete, step, weight * both[0], weight * both[1]));
         other.examples.forEach(this::add);
         traces += other.traces;
         firstEndMillis = Math.min(firstEndMillis, other.firstEndMillis);
         lastEndMillis = Math.max(lastEndMillis, other.lastEndMillis);
+    }
+
+    /** Scales the counts of a sample, and gives them the times that the error has in all blocks. */
+    void calibrate(double factor, Tally inAll) {
+        outcomes.replaceAll((_, count) -> count.times(factor));
+        values.values().forEach(field -> field.scale(factor));
+        double each = factor / (double) inAll.count();
+        double requests = each * steps.values().stream().mapToDouble(both -> both[0]).sum();
+        double stored = each * steps.values().stream().mapToDouble(both -> both[1]).sum();
+        steps.clear();
+        inAll.cells()
+                .forEach(
+                        (step, _, count) ->
+                                addTo(
+                                        steps,
+                                        (int) step,
+                                        requests * (double) count,
+                                        stored * (double) count));
+        firstEndMillis = Math.min(firstEndMillis, 1000 * inAll.firstSecond() + 999);
+        lastEndMillis = Math.max(lastEndMillis, 1000 * inAll.lastSecond());
     }
 
     /** Returns the number of requests that have this error, whatever their outcome. */

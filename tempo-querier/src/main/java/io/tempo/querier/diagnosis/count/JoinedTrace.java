@@ -178,6 +178,11 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         return fragments.stream().anyMatch(fragment -> extent.has(fragment.rows(), fragment.row()));
     }
 
+    /** Returns the key of the block, segment or partition that holds the topmost span. */
+    public Object topSource() {
+        return fragments.getFirst().source().source();
+    }
+
     /** Returns the keys of the blocks, segments or partitions that hold spans of this trace. */
     public List<Object> sources() {
         return fragments.stream().map(fragment -> fragment.source().source()).distinct().toList();

@@ -62,22 +62,28 @@ final class OrphanParents {
 
     /** Returns the parent of a span from one of the trace's other blocks; null if none has it. */
     BoundarySpan parentOf(Orphan orphan) {
+        Orphan parent = findParent(orphan);
+        return parent == null ? null : parent.span;
+    }
+
+    /** As {@link #parentOf}, with the block that has the parent. */
+    Orphan findParent(Orphan orphan) {
         boolean isServer = orphan.span.type().kind() == SpanKind.SERVER;
         // In Zipkin's model, a client span and its server span share one span id.
-        BoundarySpan client = isServer ? find(orphan, orphan.span.id(), SpanKind.CLIENT) : null;
-        if (client != null && client.type().kind() == SpanKind.CLIENT) {
+        Orphan client = isServer ? find(orphan, orphan.span.id(), SpanKind.CLIENT) : null;
+        if (client != null && client.span.type().kind() == SpanKind.CLIENT) {
             return client;
         }
         return find(orphan, orphan.span.parentId(), isServer ? SpanKind.CLIENT : SpanKind.SERVER);
     }
 
-    private BoundarySpan find(Orphan orphan, int id, SpanKind preferred) {
-        BoundarySpan found = null;
+    private Orphan find(Orphan orphan, int id, SpanKind preferred) {
+        Orphan found = null;
         for (Orphan one : byId == null ? parents : byId.get(id)) {
             if (one.span.id() == id
                     && one.fragment != orphan.fragment
                     && (found == null || one.span.type().kind() == preferred)) {
-                found = one.span;
+                found = one;
             }
         }
         return found;

@@ -17,6 +17,11 @@ import java.util.function.IntPredicate;
  */
 public record TraceRange(
         long startSecond, long endSecond, long reachSeconds, double share, boolean onlyErrors) {
+    /** Returns all traces of a time range, without their spans in blocks outside of it. */
+    public static TraceRange of(long startSecond, long endSecond) {
+        return new TraceRange(startSecond, endSecond, 0, 1, false);
+    }
+
     /** Returns a copy for a shorter time range, which must lie within this one. */
     public TraceRange during(long start, long end) {
         return new TraceRange(start, end, reachSeconds, share, onlyErrors);

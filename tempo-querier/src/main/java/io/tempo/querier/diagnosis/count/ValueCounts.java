@@ -59,9 +59,13 @@ public final class ValueCounts {
         return length;
     }
 
-    void add(ValueCounts other) {
-        other.counts.forEach(this::add);
+    void add(ValueCounts other, double weight) {
+        other.counts.forEach((value, requests) -> add(value, weight * requests));
         isComplete &= other.isComplete;
+    }
+
+    void scale(double factor) {
+        counts.replaceAll((_, requests) -> factor * requests);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.counts.Stratum;
 import io.tempo.core.index.tracerows.RouteSeries;
+import io.tempo.core.index.tracerows.SeriesKey;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
@@ -9,14 +10,18 @@ import io.tempo.querier.diagnosis.incident.IncidentReport.Comparison;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.population.Population;
+import io.tempo.querier.diagnosis.population.SampleLimit;
 
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Finds the incidents in the time range of a {@link Selection}. It detects anomalies in the time
@@ -30,6 +35,18 @@ public final class Incidents {
      * in its time.
      */
     private static final int MAX_INCIDENTS = 50;
+
+    /**
+     * In a long range, no further incident is described once the request has run this many jobs.
+     * The rest of its 500 is for the last of them, and for comparing the first with its baseline.
+     */
+    private static final int MAX_JOBS_OF_LONG_RANGE = 280;
+
+    /** In a long range, each incident is described from this many blocks of its time. */
+    private static final int BLOCKS_OF_LONG_RANGE = 4;
+
+    /** With more incidents in a long range, no jobs are spent on completing split traces. */
+    private static final int MAX_WITH_NEIGHBOURS = 6;
 
     /**
      * Attributes are compared only for this many incidents, since that requires reading their
@@ -99,6 +116,9 @@ public final class Incidents {
     private final int stepSeconds;
     private final long rangeEnd;
 
+    /** Whether the range has more than six hours, and too many blocks to run a job for each. */
+    private final boolean isLong;
+
     /** All detected incidents, including those that ended before the queried range. */
     private final List<DetectedIncident> detections = new ArrayList<>();
 
@@ -111,7 +131,7 @@ public final class Incidents {
      */
     private final Set<DetectedIncident> silencing = new HashSet<>();
 
-    /** The traces that the filter selects; null if there is no filter. */
+    /** The traces that the filter selects; null without a filter, or if they are too many. */
     private Population filtered;
 
     /** Optional content of a report, which takes further queries. */
@@ -127,7 +147,9 @@ public final class Incidents {
     private Incidents(DiagnosisSession session, Selection selection) throws InterruptedException {
         this.session = session;
         this.selection = selection;
-        stepSeconds = TimeGrid.stepFor(selection.seconds());
+        int step = TimeGrid.stepFor(selection.seconds());
+        isLong = step > RouteSeries.STEP_SECONDS && session.isLong(selection);
+        stepSeconds = isLong ? TimeGrid.summedStepFor(step) : step;
         rangeEnd =
                 Math.clamp(
                         session.now().getEpochSecond(),
@@ -254,23 +276,22 @@ public final class Incidents {
         TimeGrid grid = TimeGrid.covering(start - back, end, stepSeconds);
         Selection time =
                 selection.during(Math.max(0, after > 0 ? grid.firstSecond() : start - back), end);
-        filtered = Population.of(session, time, time.seconds());
+        Population population = Population.of(session, time, time.seconds());
+        if (population.range().isSampled()) {
+            // The series of a sample of blocks have gaps, in which nothing can be detected.
+            warnings.add(
+                    "The time range has too many traces to find incidents that stand out only among"
+                        + " those of the query. Choose a shorter time to see all.");
+            return;
+        }
+        filtered = population;
         // Number the steps as in the search of all traces, so that the anomalies of both can be
         // compared.
         TimeGrid shared = gridUpTo(end);
         SeriesSet series = new SeriesSet(shared, filtered.routes(stepSeconds), session::holdJoin);
         warnings.addAll(filtered.warnings());
-        detections.removeIf(one -> one.isSilence() && !hadRequests(series, one.fault().worst()));
+        detections.removeIf(one -> !mayConcernFilter(one, series));
         List<DetectedIncident> known = List.copyOf(detections);
-        known.stream()
-                .filter(
-                        one ->
-                                one.fault().anomalies().stream()
-                                        .anyMatch(
-                                                anomaly ->
-                                                        anomaly.kind() == Anomaly.Kind.SILENCE
-                                                                && hadRequests(series, anomaly)))
-                .forEach(silencing::add);
         for (Fault fault : Fault.among(AnomalyDetector.in(series), new CallGraph(series))) {
             DetectedIncident detected = DetectedIncident.of(fault, series, rangeEnd);
             // With a filter such as { status = error }, all selected requests fail at all times.
@@ -280,6 +301,39 @@ public final class Incidents {
                 detections.add(detected);
             }
         }
+    }
+
+    /**
+     * Returns false for a silence of services that the filter's traces did not use before it, and
+     * notes the incidents that belong in {@link #silencing}.
+     */
+    private boolean mayConcernFilter(DetectedIncident detected, SeriesSet ofFilter) {
+        if (silencesOf(detected).anyMatch(silence -> hadRequests(ofFilter, silence))) {
+            silencing.add(detected);
+        }
+        return !detected.isSilence() || hadRequests(ofFilter, detected.fault().worst());
+    }
+
+    /** As the other {@code mayConcernFilter}, by a sample of the filter's traces before it. */
+    private boolean mayConcernFilter(DetectedIncident detected) throws InterruptedException {
+        if (silencesOf(detected).findAny().isEmpty()) {
+            return true;
+        }
+        Selection before =
+                selection
+                        .during(detected.start(), detected.start())
+                        .before((long) TimeGrid.SLICE * stepSeconds);
+        SampleLimit limit = new SampleLimit(BLOCKS_OF_LONG_RANGE, 0, true, _ -> false);
+        Population sample = Population.of(session, before, limit, before.seconds());
+        return mayConcernFilter(
+                detected,
+                new SeriesSet(
+                        detected.series().grid(), sample.routes(stepSeconds), session::holdJoin));
+    }
+
+    private static Stream<Anomaly> silencesOf(DetectedIncident detected) {
+        return detected.fault().anomalies().stream()
+                .filter(anomaly -> anomaly.kind() == Anomaly.Kind.SILENCE);
     }
 
     private static boolean hadRequests(SeriesSet series, Anomaly silence) {
@@ -322,44 +376,78 @@ public final class Incidents {
 
     private IncidentReport report(List<DetectedIncident> found, Set<Detail> details)
             throws InterruptedException {
-        if (found.size() > MAX_INCIDENTS) {
-            warnings.add(
-                    "These are the worst %d of %d incidents. Choose a shorter time to see all."
-                            .formatted(MAX_INCIDENTS, found.size()));
-        }
-        List<DetectedIncident> listed =
+        List<DetectedIncident> worst =
                 found.stream()
                         .sorted(
                                 Comparator.comparing((DetectedIncident one) -> !one.isOngoing())
                                         .thenComparing(WORST_FIRST))
                         .limit(MAX_INCIDENTS)
-                        .sorted(AS_LISTED)
                         .toList();
-        List<Incident> incidents = new ArrayList<>();
-        for (DetectedIncident one : listed) {
-            boolean withAttributes =
-                    details.contains(Detail.ATTRIBUTES) && incidents.size() < WITH_ATTRIBUTES;
-            Comparison times = one.isFailing() ? null : comparisonOf(one);
-            Optional<Incident> incident =
-                    new IncidentDescriber(one, populationOf(one, selection), withAttributes)
-                            .incident(times);
-            if (incident.isEmpty() && silencing.contains(one)) {
-                // A service that is down has no spans in the requests that fail because of it, so
-                // the filter misses them. Use all traces instead.
-                incident =
-                        new IncidentDescriber(
-                                        one,
-                                        populationOf(one, selection.everything()),
-                                        withAttributes)
-                                .incident(times);
+        int neighbours = worst.size() <= MAX_WITH_NEIGHBOURS ? 2 * BLOCKS_OF_LONG_RANGE : 0;
+        Map<DetectedIncident, Incident> described = new LinkedHashMap<>();
+        int examined = 0;
+        // A long range may run out of jobs, and must then have its worst incidents.
+        for (DetectedIncident one : isLong ? worst : worst.stream().sorted(AS_LISTED).toList()) {
+            if (isLong && examined > 0 && session.queries().jobs() > MAX_JOBS_OF_LONG_RANGE) {
+                break;
             }
-            incident.ifPresent(incidents::add);
+            examined++;
+            boolean withAttributes =
+                    details.contains(Detail.ATTRIBUTES) && described.size() < WITH_ATTRIBUTES;
+            describe(one, limitOf(one, neighbours), withAttributes)
+                    .ifPresent(incident -> described.put(one, incident));
         }
+        if (examined < found.size()) {
+            warnings.add(
+                    "These are the worst %d of %d incidents. Choose a shorter time to see all."
+                            .formatted(examined, found.size()));
+        }
+        List<DetectedIncident> listed = described.keySet().stream().sorted(AS_LISTED).toList();
+        List<Incident> incidents = listed.stream().map(described::get).toList();
         Comparison first = incidents.isEmpty() ? null : incidents.getFirst().compared();
         ChangeReport changes =
-                details.contains(Detail.CHANGES) && first != null ? compare(first) : null;
+                details.contains(Detail.CHANGES) && first != null
+                        ? compare(first, limitOf(listed.getFirst(), neighbours))
+                        : null;
         warnings.addAll(session.unreadable());
         return new IncidentReport(incidents, 1000L * stepSeconds, changes, List.copyOf(warnings));
+    }
+
+    private SampleLimit limitOf(DetectedIncident detected, int neighbours) {
+        if (!isLong) {
+            return SampleLimit.COMPARED;
+        }
+        SeriesKey cause = detected.fault().cause(detected.kind()).subject();
+        return new SampleLimit(
+                BLOCKS_OF_LONG_RANGE,
+                neighbours,
+                true,
+                error ->
+                        detected.kind().isError()
+                                && error.service().equals(cause.service())
+                                && (cause.operation().isEmpty()
+                                        || error.operation().equals(cause.operation())));
+    }
+
+    /** Returns the incident as users see it; empty if it affected none of the queried traces. */
+    private Optional<Incident> describe(
+            DetectedIncident one, SampleLimit limit, boolean withAttributes)
+            throws InterruptedException {
+        if (!selection.isEverything() && filtered == null && !mayConcernFilter(one)) {
+            return Optional.empty();
+        }
+        Comparison times = one.isFailing() ? null : comparisonOf(one);
+        Optional<Incident> incident =
+                new IncidentDescriber(one, populationOf(one, selection, limit), withAttributes)
+                        .incident(times);
+        if (incident.isEmpty() && silencing.contains(one)) {
+            // A service that is down has no spans in the requests that fail because of it, so the
+            // filter misses them. Use all traces instead.
+            return new IncidentDescriber(
+                            one, populationOf(one, selection.everything(), limit), withAttributes)
+                    .incident(times);
+        }
+        return incident;
     }
 
     /**
@@ -367,7 +455,7 @@ public final class Incidents {
      * requests have failed for as far back as was read and still do, only the queried range is
      * counted.
      */
-    private Population populationOf(DetectedIncident detected, Selection traces)
+    private Population populationOf(DetectedIncident detected, Selection traces, SampleLimit limit)
             throws InterruptedException {
         long start =
                 detected.isFailing() && detected.isOngoing()
@@ -378,16 +466,16 @@ public final class Incidents {
                         start,
                         Math.max(
                                 start, detected.isOngoing() ? detected.end() : detected.end() - 1));
-        return !traces.isEverything() && !detected.isSilence()
+        return filtered != null && !traces.isEverything() && !detected.isSilence()
                 ? filtered.during(time.startSeconds(), time.endSeconds(), Stratum.Kind.ERROR)
-                : Population.of(session, time, time.seconds(), Stratum.Kind.ERROR);
+                : Population.of(session, time, limit, time.seconds(), Stratum.Kind.ERROR);
     }
 
-    private ChangeReport compare(Comparison times) throws InterruptedException {
+    private ChangeReport compare(Comparison times, SampleLimit limit) throws InterruptedException {
         Selection current = selection.during(times.start(), times.end());
         Selection baseline = selection.during(times.baselineStart(), times.baselineEnd());
         return (filtered == null
-                        ? Changes.between(session, current, baseline)
+                        ? Changes.between(session, current, baseline, limit)
                         : Changes.within(filtered, current, baseline))
                 .report(false, true);
     }

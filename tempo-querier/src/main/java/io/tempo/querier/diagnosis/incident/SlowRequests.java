@@ -23,6 +23,7 @@ import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.SelectedTraces;
 import io.tempo.querier.diagnosis.count.TraceRange;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.population.CountedRange;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.population.Population;
 import io.tempo.querier.job.SourceFragments;
@@ -134,19 +135,23 @@ public final class SlowRequests {
         SelectedTraces choice =
                 new SelectedTraces(
                         slow.extent, all.filter(), all.split(), all.selected(), all.splitWeight());
-        slow.isExact = Population.splitWeight(choice) == 1;
-        population.range().ask(new ListSlowRequests(choice, slowBuckets), false, slow::add);
+        CountedRange range = population.range();
+        slow.isExact = Population.splitWeight(choice) == 1 && !range.isSampled();
+        range.ask(
+                new ListSlowRequests(choice, slowBuckets),
+                false,
+                (source, answer) -> slow.add(source, answer, range.weightOf(source.key())));
         return slow;
     }
 
-    private void add(SourceFragments source, RowsResult answer) {
+    private void add(SourceFragments source, RowsResult answer, double blockWeight) {
         TraceRows rows = answer.fragments();
         PackedColumns list = answer.list();
         long salt = CountedRowGroup.saltOf(source.tenant());
         for (int row = 0; row < list.rows(); row++) {
             SpanType top = rows.spanType(rows.top(row));
             SpanType span = rows.spanType(list.getInt(ListSlowRequests.SPAN_TYPE, row));
-            double weight = top.adjustedCount() / extent.share();
+            double weight = blockWeight * top.adjustedCount() / extent.share();
             long key = rows.hash(row) + salt;
             isExact &= weight == 1;
             int known = traces.size();

@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.index.tracerows.RouteSeries;
+import io.tempo.core.index.tracerows.SummedRows;
 
 /**
  * Divides the time that is read into steps of equal length, numbered from 0.
@@ -33,6 +34,18 @@ record TimeGrid(long firstSecond, int stepSeconds, int steps) {
     static int stepFor(long seconds) {
         return RouteSeries.STEP_SECONDS
                 * (int) Math.ceilDiv(seconds, (long) RouteSeries.STEP_SECONDS * MAX_RANGE_STEPS);
+    }
+
+    /**
+     * Rounds a step up to one in which day files have route series, or to a multiple of the
+     * longest.
+     */
+    static int summedStepFor(int stepSeconds) {
+        int longest = SummedRows.ROUTE_STEPS.getLast();
+        return SummedRows.ROUTE_STEPS.stream()
+                .filter(stored -> stored >= stepSeconds)
+                .findFirst()
+                .orElse(Math.ceilDiv(stepSeconds, longest) * longest);
     }
 
     /** Returns a grid that covers the Unix seconds from {@code start} to {@code end}. */

@@ -67,6 +67,12 @@ final class LinkEdges {
         // query use the counts that indexes have precomputed.
         for (Series series :
                 source.measure(SpanQueries.where(recent.everything(), HAS_LINK, busiest))) {
+            if (!source.hasJobsLeft()) {
+                source.warn(
+                        "The span links of some services were not followed. Choose a shorter time"
+                            + " to see all.");
+                break;
+            }
             String service = KeyValues.text(series.labels(), SERVICE);
             String condition = MapFields.equal(SERVICE, service) + " && " + HAS_LINK;
             String to = Node.serviceId(service);
@@ -92,6 +98,9 @@ final class LinkEdges {
                         .limit(MAX_LINKS)
                         .toList();
         for (List<Link> some : Lists.partition(links, LINKS_PER_SEARCH)) {
+            if (!services.isEmpty() && !source.hasJobsLeft()) {
+                break;
+            }
             String targets = some.stream().map(Link::condition).collect(Collectors.joining(" || "));
             Selection spans =
                     new Selection(

@@ -7,6 +7,7 @@ import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.population.Population;
+import io.tempo.querier.diagnosis.population.SampleLimit;
 import io.tempo.querier.frontend.MetricsAnswer;
 
 import java.util.Comparator;
@@ -27,10 +28,18 @@ final class MapSource {
      */
     private static final int STEPS = 60;
 
+    private static final SampleLimit FOR_EXAMPLES = new SampleLimit(4, 0, true, _ -> false);
+
+    /** The map of a long range starts no optional search once it has run this many jobs. */
+    private static final int MAX_JOBS_OF_LONG_RANGE = 350;
+
     private final DiagnosisSession session;
     private final Selection traces;
     private final Set<String> warnings = new LinkedHashSet<>();
     private Population population;
+
+    /** The traces in which {@link #examples} searches, which is always in the same time range. */
+    private Population searched;
 
     MapSource(DiagnosisSession session, Selection traces) {
         this.session = session;
@@ -63,8 +72,10 @@ final class MapSource {
      * that a trace has in different blocks.
      */
     List<Series> measure(Selection query) throws InterruptedException {
+        String hints =
+                session.isLong(traces) ? "join=false, " + session.scanLimitHint() : "join=false";
         MetricsAnswer answer =
-                session.metrics(query.query() + " with (join=false)", query.instant());
+                session.metrics(query.query() + " with (" + hints + ")", query.instant());
         warnings.addAll(answer.warnings());
         return answer.series();
     }
@@ -88,7 +99,13 @@ final class MapSource {
         if (time.isEverything() || population().isSmall()) {
             return search(SpanQueries.where(time, condition, stages), limit);
         }
-        return population()
+        if (searched == null) {
+            searched =
+                    population().range().isSampled()
+                            ? Population.of(session, time, FOR_EXAMPLES, time.seconds())
+                            : population();
+        }
+        return searched
                 .searchAmongThoseOf(
                         service, SpanQueries.where(time.everything(), condition, stages), 4 * limit)
                 .stream()
@@ -103,6 +120,11 @@ final class MapSource {
      */
     TracesData trace(TraceId id, Selection range) throws InterruptedException {
         return session.trace(id, range);
+    }
+
+    /** Returns whether the map may start further searches. */
+    boolean hasJobsLeft() throws InterruptedException {
+        return session.queries().jobs() <= MAX_JOBS_OF_LONG_RANGE || !session.isLong(traces);
     }
 
     void warn(String text) {

@@ -139,7 +139,11 @@ public final class AttributeSampler {
         double[] share = {1};
         int asked = 0;
         while (asked < scopes.size() && found.size() < limit) {
-            int first = population.isSmall() ? scopes.size() : FIRST_ROW_GROUPS;
+            // A few blocks of a sample of blocks could miss a burst, or have nothing else.
+            int first =
+                    population.isSmall() || population.range().isSampled()
+                            ? scopes.size()
+                            : FIRST_ROW_GROUPS;
             int end = Math.min(scopes.size(), Math.max(first, 4 * asked));
             session.queries()
                     .ask(
@@ -205,8 +209,9 @@ public final class AttributeSampler {
                                         id,
                                         split == null ? List.of(source.key()) : split.sources()),
                                 samplingHash,
-                                Double.longBitsToDouble(
-                                        list.get(ListMatchingTraces.ADJUSTED_COUNT, row)),
+                                population.range().weightOf(source.key())
+                                        * Double.longBitsToDouble(
+                                                list.get(ListMatchingTraces.ADJUSTED_COUNT, row)),
                                 List.of(
                                         source.key(),
                                         list.getInt(ListMatchingTraces.ROW, row)
@@ -236,7 +241,8 @@ public final class AttributeSampler {
             long key = joined.key(number);
             if (joined.hasErrors(number) && choice.selects(key) && !found.containsKey(key)) {
                 JoinedTrace trace = joined.get(number);
-                if (passes(query, trace) && trace.isIn(choice.extent())) {
+                double weight = population.range().weightOf(trace);
+                if (weight > 0 && passes(query, trace) && trace.isIn(choice.extent())) {
                     ErrorRow error = trace.errors().getFirst();
                     Located located = new Located(error.trace(), trace.sources());
                     found.put(
@@ -245,7 +251,7 @@ public final class AttributeSampler {
                                     key,
                                     located,
                                     joined.samplingHashOf(trace),
-                                    error.adjustedCount(),
+                                    weight * error.adjustedCount(),
                                     key));
                 }
             }

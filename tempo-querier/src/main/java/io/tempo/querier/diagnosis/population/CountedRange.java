@@ -11,6 +11,7 @@ import io.tempo.core.index.tracerows.PackedColumns;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.JoinedTrace;
 import io.tempo.querier.diagnosis.count.ListOrphans;
 import io.tempo.querier.diagnosis.count.OrphanSpans;
 import io.tempo.querier.diagnosis.count.RowsQuery;
@@ -22,17 +23,21 @@ import io.tempo.querier.job.SourceFragments;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The data that a diagnosis reads for a time range: the blocks and the recent data that hold its
  * traces, and a list of the traces that are spread over several of these. Diagnoses with different
  * filters can share it. Only if the time range is too large to be read completely does the filter
- * narrow down the blocks. Not thread-safe.
+ * narrow down the blocks. Of a {@linkplain #isLong long} range, only a {@link BlockSample} is read.
+ * Not thread-safe.
  */
 public final class CountedRange {
     private static final long SECOND = 1_000_000_000;
@@ -78,11 +83,22 @@ public final class CountedRange {
      */
     private static final long MAX_ORPHANS = 1_200_000;
 
+    /**
+     * A range with too many traces is read from the first traces of each block if it has at most
+     * this many blocks, and otherwise from a sample of its blocks.
+     */
+    private static final int MAX_BLOCKS = 40;
+
     private final DiagnosisSession session;
     private final List<SourceFragments> sources;
     private final TraceRange planned;
+
+    /** Null if all blocks are read. */
+    private final Sampled sampled;
+
     private Listed listed;
     private JoinedSplitTraces joined;
+    private final Map<Object, Double> weights = new HashMap<>();
 
     /**
      * The spans whose parent is not in the same block, which mark the traces that may be stored in
@@ -91,18 +107,32 @@ public final class CountedRange {
      */
     record Listed(TraceRange extent, OrphanSpans orphans) {}
 
+    private record Sampled(BlockSampler sampler, SampleLimit limit, BlockSample sample) {}
+
     private CountedRange(
             DiagnosisSession session, List<SourceFragments> sources, TraceRange planned) {
         this.session = session;
         this.sources = sources;
         this.planned = planned;
+        this.sampled = null;
+    }
+
+    private CountedRange(DiagnosisSession session, Sampled sampled, TraceRange planned) {
+        this.session = session;
+        this.sources =
+                Stream.concat(
+                                sampled.sample.counted().stream(),
+                                sampled.sample.neighbours().stream())
+                        .toList();
+        this.planned = planned;
+        this.sampled = sampled;
     }
 
     /**
      * Finds the blocks and the recent data for the time range of a selection, and decides which
      * share of their traces to read.
      */
-    static CountedRange of(DiagnosisSession session, Selection selection)
+    static CountedRange of(DiagnosisSession session, Selection selection, SampleLimit sampleLimit)
             throws InterruptedException {
         List<SourceFragments> all = session.queries().sources();
         TraceRange extent =
@@ -116,10 +146,31 @@ public final class CountedRange {
         }
         List<SourceFragments> sources = near(all, extent, reach);
         long limit = session.limits().traces() / (selection.isEverything() ? 1 : 2);
-        if (!selection.isEverything() && traces(sources, extent, 0) > limit) {
-            sources = nearMatches(session, sources, selection, reach);
+        boolean isLong = sampleLimit.isForced() || isLong(sources, extent, limit);
+        Predicate<SourceFragments> mayMatch = _ -> true;
+        if (!selection.isEverything() && (isLong || traces(sources, extent, 0) > limit)) {
+            mayMatch = session.queries().mayMeet(sources, selection.ofSomeFragment());
+            sources = nearMatches(sources, mayMatch, reach);
         }
         double traces = traces(sources, extent, 0);
+        // If the indexes leave few blocks of a long range, these are read completely.
+        double few = (double) limit * sampleLimit.blocks() / SampleLimit.DEFAULT.blocks();
+        if (sampleLimit.isForced() || (isLong && traces > few)) {
+            TraceRange time =
+                    new TraceRange(extent.startSecond(), extent.endSecond(), reach, 1, false);
+            List<SourceFragments> candidates =
+                    near(sources, extent, 0).stream()
+                            .filter(source -> tracesOf(source) > 0)
+                            .filter(mayMatch)
+                            .toList();
+            BlockSampler sampler =
+                    new BlockSampler(session.storedSums(), time, sources, candidates);
+            BlockSample sample = sampler.draw(sampleLimit, false);
+            return new CountedRange(
+                    session,
+                    new Sampled(sampler, sampleLimit, sample),
+                    time.withShare(shareOfFirstRowGroups(sample.counted())));
+        }
         double share =
                 traces <= limit ? 1 : (double) session.limits().traces() / SAMPLE_DIVISOR / traces;
         return session.shared(
@@ -131,23 +182,41 @@ public final class CountedRange {
     }
 
     /**
+     * Returns whether a range has more than {@code limit} traces, in so many blocks that a job for
+     * each would take too long.
+     */
+    static boolean isLong(List<SourceFragments> sources, TraceRange extent, long limit) {
+        return traces(sources, extent, 0) > limit
+                && near(sources, extent, 0).stream().filter(CountedRange::isBlock).count()
+                        > MAX_BLOCKS;
+    }
+
+    static boolean isBlock(SourceFragments source) {
+        return source.source().block().isPresent();
+    }
+
+    /** Returns a share of the traces that each of the blocks has in its first row group. */
+    private static double shareOfFirstRowGroups(List<SourceFragments> blocks) {
+        int groups = blocks.stream().mapToInt(CountedRange::rowGroupsOf).max().orElse(1);
+        return groups <= 1 ? 1 : 0.9 / groups;
+    }
+
+    private static int rowGroupsOf(SourceFragments source) {
+        return source.source().block().map(BlockMeta::totalRecords).orElse(1);
+    }
+
+    /**
      * Returns the blocks and other sources that may match the filter according to their indexes,
      * and the sources within {@code reach} seconds of those.
      */
     private static List<SourceFragments> nearMatches(
-            DiagnosisSession session,
-            List<SourceFragments> sources,
-            Selection selection,
-            long reach)
-            throws InterruptedException {
-        Predicate<SourceFragments> mayMatch =
-                session.queries().mayMeet(sources, selection.ofSomeFragment());
+            List<SourceFragments> sources, Predicate<SourceFragments> mayMatch, long reach) {
         RangeSet<Long> times = TreeRangeSet.create();
         sources.stream().filter(mayMatch).forEach(source -> times.add(secondsOf(source, reach)));
         return sources.stream().filter(source -> times.intersects(secondsOf(source, 0))).toList();
     }
 
-    private static Range<Long> secondsOf(SourceFragments source, long margin) {
+    static Range<Long> secondsOf(SourceFragments source, long margin) {
         long first = source.times().min() / SECOND;
         return Range.closed(
                 first - margin, Math.max(first, source.times().max() / SECOND) + margin);
@@ -183,7 +252,7 @@ public final class CountedRange {
                 .sum();
     }
 
-    private static long tracesOf(SourceFragments source) {
+    static long tracesOf(SourceFragments source) {
         return source.source() instanceof Scope.Live live
                 ? live.part().traceCount()
                 : source.source().block().map(BlockMeta::totalObjects).orElse(0L);
@@ -192,19 +261,50 @@ public final class CountedRange {
     /**
      * Returns a range over the same time that reads only traces with errors, and each only in the
      * row groups in which it has errors. That is much cheaper, so it can read all of them even if
-     * this range reads only a sample.
+     * this range reads only a share of each block. Of a long range, it reads more blocks.
      */
     CountedRange ofErrors() {
-        return session.shared(
-                new CountedRange(
-                        session,
-                        sources,
-                        new TraceRange(
-                                planned.startSecond(),
-                                planned.endSecond(),
-                                planned.reachSeconds(),
-                                1,
-                                true)));
+        TraceRange extent =
+                new TraceRange(
+                        planned.startSecond(),
+                        planned.endSecond(),
+                        planned.reachSeconds(),
+                        1,
+                        true);
+        if (sampled == null) {
+            return session.shared(new CountedRange(session, sources, extent));
+        }
+        BlockSample sample = sampled.sampler.draw(sampled.limit.ofErrors(), true);
+        return new CountedRange(
+                session, new Sampled(sampled.sampler, sampled.limit, sample), extent);
+    }
+
+    /** Returns whether only a sample of the blocks is read. */
+    public boolean isSampled() {
+        return sampled != null;
+    }
+
+    /** Returns the sample of a range that {@link #isSampled}. */
+    BlockSample sample() {
+        return sampled.sample;
+    }
+
+    /** Returns the limit for sampling another time range in the same request. */
+    SampleLimit sampleLimit() {
+        return sampled == null ? SampleLimit.DEFAULT : sampled.limit;
+    }
+
+    /**
+     * Returns the factor for what is counted in a source, given by its key. It is 1 unless blocks
+     * are sampled, and 0 for a block that is read only to complete split traces.
+     */
+    public double weightOf(Object source) {
+        return sampled == null ? 1 : weights.computeIfAbsent(source, sampled.sample::weightOf);
+    }
+
+    /** Returns the factor for a split trace: that of the source with its topmost span. */
+    double weightOf(JoinedTrace trace) {
+        return weightOf(trace.topSource());
     }
 
     /**
@@ -246,7 +346,7 @@ public final class CountedRange {
      * of any of them is cheap.
      */
     boolean isSmall() {
-        return traces(sources, planned, 0) <= SMALL_TRACES;
+        return sampled == null && traces(sources, planned, 0) <= SMALL_TRACES;
     }
 
     /**
@@ -264,21 +364,24 @@ public final class CountedRange {
      *     further spans of its traces
      */
     public List<SourceFragments> rowGroups(TraceRange extent, boolean withNeighbours) {
-        return rowGroups(near(sources, extent, withNeighbours ? extent.reachSeconds() : 0), extent);
+        List<SourceFragments> read =
+                sampled == null || withNeighbours ? sources : sampled.sample.counted();
+        return rowGroups(near(read, extent, withNeighbours ? extent.reachSeconds() : 0), extent);
     }
 
     private static List<SourceFragments> rowGroups(
             List<SourceFragments> sources, TraceRange extent) {
         List<SourceFragments> scopes = new ArrayList<>();
         for (SourceFragments source : sources) {
-            int groups = source.source().block().map(BlockMeta::totalRecords).orElse(1);
-            if (groups <= 1 || isRowGroup(source.source())) {
+            int groups = rowGroupsOf(source);
+            // The traces with errors are so few that one job reads those of a whole block.
+            if (groups <= 1 || isRowGroup(source.source()) || extent.onlyErrors()) {
                 scopes.add(source);
                 continue;
             }
             // A sample consists of the first traces of a block, so only its first row groups are
             // read. Add 10%, since row groups differ a little in size.
-            double share = extent.onlyErrors() ? 1 : Math.min(1, 1.1 * extent.share());
+            double share = Math.min(1, 1.1 * extent.share());
             for (int group = 0; group < share * groups; group++) {
                 // Leave the last range open: metadata from another writer may list fewer row groups
                 // than the file has.
@@ -386,6 +489,7 @@ public final class CountedRange {
                                     .get(
                                             List.of(
                                                     identity(),
+                                                    isSmall(),
                                                     session.limits(),
                                                     blockIdentities()),
                                             JoinedSplitTraces.class,

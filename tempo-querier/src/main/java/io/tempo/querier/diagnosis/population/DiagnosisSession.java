@@ -6,15 +6,12 @@ import io.tempo.core.counts.CountPlan;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SeriesList;
+import io.tempo.core.index.tracerows.SummedRows;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.Selection;
-import io.tempo.querier.diagnosis.count.CountRoutes;
-import io.tempo.querier.diagnosis.count.KeyBloomFilter;
-import io.tempo.querier.diagnosis.count.SelectedTraces;
-import io.tempo.querier.diagnosis.count.SumStoredCounts;
 import io.tempo.querier.diagnosis.count.TraceRange;
 import io.tempo.querier.frontend.DiagnosisQueries;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
@@ -217,36 +214,40 @@ public final class DiagnosisSession {
      * in several blocks is counted in each of them.
      */
     public CountTable sums(CountPlan plan) throws InterruptedException {
-        SumStoredCounts query = new SumStoredCounts(plan);
-        CountTable all = new CountTable(plan);
-        queries.ask(
-                query,
-                CountedRange.near(queries.sources(), query.extent(), 0),
-                (_, answer) -> {
-                    all.add(answer.countTable());
-                    hold(all.memoryBytes());
-                });
-        keep(all.memoryBytes());
-        return all;
+        return isLong(Selection.of("", plan.startSecond(), plan.endSecond()))
+                ? storedSums().summedCounts(plan)
+                : storedSums().exactCounts(plan);
     }
 
     /**
-     * Adds up the time series that blocks have stored for all routes in a time range. The series
-     * may extend beyond the range.
+     * Adds up the time series that indexes have stored for all routes, in the steps that overlap a
+     * time range. This takes no job for a block that a day file covers or that was asked before, so
+     * a search may look back for a day. It reads least if the step is a multiple of one of the
+     * longer {@link SummedRows#ROUTE_STEPS}.
      */
     public SeriesList routes(Selection time, int stepSeconds) throws InterruptedException {
-        SeriesList routes = newSeriesList(stepSeconds);
-        TraceRange extent = new TraceRange(time.startSeconds(), time.endSeconds(), 0, 1, false);
-        queries.ask(
-                new CountRoutes(
-                        SelectedTraces.ofAll(extent, KeyBloomFilter.NONE), routes.stepSeconds()),
-                CountedRange.near(queries.sources(), extent, 0),
-                (_, answer) -> {
-                    routes.add(answer.routes());
-                    holdJoin(routes.memoryBytes());
-                });
-        keepJoin(routes.memoryBytes());
-        return routes;
+        return storedSums()
+                .routes(TraceRange.of(time.startSeconds(), time.endSeconds()), stepSeconds);
+    }
+
+    StoredSums storedSums() {
+        return new StoredSums(this);
+    }
+
+    /**
+     * Returns whether the time range of a selection has so many traces and blocks that a request
+     * must not run a job for each block. The filter is ignored.
+     */
+    public boolean isLong(Selection time) throws InterruptedException {
+        return CountedRange.isLong(
+                queries.sources(),
+                TraceRange.of(time.startSeconds(), time.endSeconds()),
+                limits.traces());
+    }
+
+    /** Returns the TraceQL hint that bounds the scans of a metrics query over a long range. */
+    public String scanLimitHint() {
+        return "scan_traces=" + limits.traces();
     }
 
     /**

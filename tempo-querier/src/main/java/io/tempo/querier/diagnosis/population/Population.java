@@ -1,7 +1,10 @@
 package io.tempo.querier.diagnosis.population;
 
+import com.google.common.collect.Sets;
+
 import io.tempo.core.counts.CountPlan;
 import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Expansion;
 import io.tempo.core.counts.Stratum.Kind;
 import io.tempo.core.index.tracerows.HashIndex;
 import io.tempo.core.index.tracerows.SeriesList;
@@ -22,12 +25,17 @@ import io.tempo.querier.diagnosis.count.KeyBloomFilter;
 import io.tempo.querier.diagnosis.count.ListMatchingTraces;
 import io.tempo.querier.diagnosis.count.SelectedTraces;
 import io.tempo.querier.diagnosis.count.StratumSizes;
+import io.tempo.querier.diagnosis.count.SumStoredCounts;
 import io.tempo.querier.diagnosis.count.TraceCounter;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
@@ -59,6 +67,7 @@ public final class Population {
     private boolean withErrorDetails = true;
     private TraceCounts counts;
     private Population errorsOfAll;
+    private int missingErrors;
     private CountTable operations;
 
     /**
@@ -84,6 +93,21 @@ public final class Population {
 
         TraceCounts(CountPlan plan) {
             countTable = new CountTable(plan);
+        }
+
+        void add(CountTable table, ErrorCounts moreErrors, StratumSizes sizes) {
+            countTable.add(table);
+            errors.add(moreErrors);
+            strata.add(sizes);
+        }
+
+        /** The strata are not scaled: traces are drawn from the sampled blocks by their sizes. */
+        void add(TraceCounts ofBlock, Expansion expansion) {
+            countTable.add(ofBlock.countTable, expansion);
+            errors.add(ofBlock.errors, expansion);
+            strata.add(ofBlock.strata);
+            unsure.addAll(ofBlock.unsure);
+            mayLackRoots |= ofBlock.mayLackRoots;
         }
 
         long memoryBytes() {
@@ -112,8 +136,20 @@ public final class Population {
     public static Population of(
             DiagnosisSession session, Selection selection, long stepSeconds, Kind... kinds)
             throws InterruptedException {
+        return of(session, selection, SampleLimit.DEFAULT, stepSeconds, kinds);
+    }
+
+    /** As the other {@code of}, with another limit on the blocks that are read of a long range. */
+    public static Population of(
+            DiagnosisSession session,
+            Selection selection,
+            SampleLimit limit,
+            long stepSeconds,
+            Kind... kinds)
+            throws InterruptedException {
         CountPlan plan = selection.plan(stepSeconds, kinds);
-        return new Population(session, selection, CountedRange.of(session, selection), plan, null);
+        return new Population(
+                session, selection, CountedRange.of(session, selection, limit), plan, null);
     }
 
     /**
@@ -133,8 +169,8 @@ public final class Population {
      */
     public Population during(long start, long end, Kind... kinds) throws InterruptedException {
         Selection part = selection.during(start, end);
-        if (start < selection.startSeconds() || end > selection.endSeconds()) {
-            return of(session, part, part.seconds(), kinds);
+        if (start < selection.startSeconds() || end > selection.endSeconds() || range.isSampled()) {
+            return of(session, part, range.sampleLimit(), part.seconds(), kinds);
         }
         return new Population(
                 session,
@@ -208,6 +244,12 @@ public final class Population {
         }
         JoinedSplitTraces joined = range.joined();
         TraceCounts all = new TraceCounts(plan);
+        Map<Object, TraceCounts> bySource = new LinkedHashMap<>();
+        Function<Object, TraceCounts> countsOf =
+                source ->
+                        range.isSampled()
+                                ? bySource.computeIfAbsent(source, _ -> new TraceCounts(plan))
+                                : all;
         SelectedTraces whole = undecided();
         SplitTraceFilter filter =
                 choice == null && !selection.isEverything()
@@ -218,32 +260,49 @@ public final class Population {
                         ? new CountTraces(whole, plan, List.of(), false, withErrorDetails)
                         : filter.countQuery(whole, plan, withErrorDetails),
                 filter != null,
-                (_, answer) -> {
-                    all.countTable.add(answer.countTable());
-                    all.errors.add(answer.errors());
-                    all.strata.add(answer.strata());
+                (source, answer) -> {
+                    if (range.weightOf(source.key()) > 0) {
+                        countsOf.apply(source.key())
+                                .add(answer.countTable(), answer.errors(), answer.strata());
+                    }
                     if (filter != null) {
                         filter.add(answer.list());
                     }
-                    session.hold(all.memoryBytes());
+                    session.hold(
+                            all.memoryBytes()
+                                    + bySource.values().stream()
+                                            .mapToLong(TraceCounts::memoryBytes)
+                                            .sum());
                 });
         choice = filter == null ? choice() : filter.decide(whole, session);
-        addSplit(joined, all);
+        addSplit(joined, countsOf);
+        bySource.forEach((source, own) -> all.add(own, range.sample().expansionOf(source, plan)));
         session.keep(all.memoryBytes());
         counts = all;
         return all;
     }
 
-    private void addSplit(JoinedSplitTraces joined, TraceCounts all) {
-        TraceCounter counter =
-                new TraceCounter(all.countTable, all.errors, all.strata, withErrorDetails);
+    private void addSplit(JoinedSplitTraces joined, Function<Object, TraceCounts> countsOf) {
+        Map<TraceCounts, TraceCounter> counters = new HashMap<>();
         double weight = splitWeight(choice);
         for (int number = 0; number < joined.size() && !plan.kinds().isEmpty(); number++) {
             if (!choice.selects(joined.key(number))) {
                 continue;
             }
             JoinedTrace trace = joined.get(number);
-            counter.add(trace, weight);
+            if (range.weightOf(trace) == 0) {
+                continue;
+            }
+            TraceCounts all = countsOf.apply(trace.topSource());
+            counters.computeIfAbsent(
+                            all,
+                            _ ->
+                                    new TraceCounter(
+                                            all.countTable,
+                                            all.errors,
+                                            all.strata,
+                                            withErrorDetails))
+                    .add(trace, weight);
             if (!trace.isSure() && trace.isIn(choice.extent())) {
                 trace.errorsOfFragments()
                         .map(
@@ -273,7 +332,7 @@ public final class Population {
 
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
-        return splitWeight(choice()) == 1;
+        return !range.isSampled() && splitWeight(choice()) == 1;
     }
 
     /** Returns whether the counts are exact and no duplicate spans were detected. */
@@ -308,13 +367,30 @@ public final class Population {
 
     /**
      * Returns the error counts. Without a filter, all errors are counted, even if the range is so
-     * large that only a sample of the other traces is read.
+     * large that only a sample of the other traces is read. If blocks are sampled, their errors are
+     * scaled to the counts that indexes have for all blocks.
      */
     public ErrorCounts errors() throws InterruptedException {
         return ofErrors().counts().errors;
     }
 
     private Population ofErrors() throws InterruptedException {
+        if (range.isSampled() && selection.isEverything()) {
+            if (errorsOfAll == null) {
+                // Without details, errors are only compared with the sampled traces.
+                errorsOfAll =
+                        withErrorDetails
+                                ? new Population(
+                                        session,
+                                        selection,
+                                        range.ofErrors(),
+                                        plan.of(Kind.ERROR),
+                                        null)
+                                : this;
+                missingErrors = errorsOfAll.calibrateErrors();
+            }
+            return errorsOfAll;
+        }
         counts();
         if (isExact() || !selection.isEverything() || choice.extent().onlyErrors()) {
             return this;
@@ -326,6 +402,34 @@ public final class Population {
             errorsOfAll.counts().errors.correctBy(counts.errors);
         }
         return errorsOfAll;
+    }
+
+    /**
+     * Scales the errors of a sample of blocks to the precomputed counts of all blocks, and returns
+     * the number of different errors that no sampled block has.
+     */
+    private int calibrateErrors() throws InterruptedException {
+        CountPlan ofErrors = plan.of(Kind.ERROR);
+        CountTable inSample = new CountTable(ofErrors);
+        session.queries()
+                .ask(
+                        new SumStoredCounts(ofErrors),
+                        range.sample().counted(),
+                        (source, answer) ->
+                                inSample.add(
+                                        answer.countTable(),
+                                        new Expansion(range.weightOf(source.key()), Map.of())));
+        CountTable inAll = sums(ofErrors);
+        counts().errors.calibrate(inSample, inAll);
+        return Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()).size();
+    }
+
+    /**
+     * Adds up the precomputed counts of all traces, ignoring the filter; see {@link
+     * DiagnosisSession#sums}.
+     */
+    public CountTable sums(CountPlan of) throws InterruptedException {
+        return range.isSampled() ? session.storedSums().summedCounts(of) : session.sums(of);
     }
 
     /**
@@ -350,14 +454,17 @@ public final class Population {
      */
     public CountTable operations() throws InterruptedException {
         if (operations == null && selection.isEverything()) {
-            operations = session.sums(plan.of(Kind.ENTRY, Kind.INNER));
+            operations = sums(plan.of(Kind.ENTRY, Kind.INNER));
         } else if (operations == null) {
             countSpans(true, false);
         }
         return operations;
     }
 
-    /** Returns the time series of the population's routes, in steps of {@code stepSeconds}. */
+    /**
+     * Returns the time series of the population's routes, in steps of {@code stepSeconds}. If
+     * blocks are sampled, they have only the requests in these blocks.
+     */
     public SeriesList routes(int stepSeconds) throws InterruptedException {
         SeriesList routes = session.newSeriesList(stepSeconds);
         range.ask(
@@ -390,13 +497,23 @@ public final class Population {
                 new CountSpans(chosen, kinds, withCalls, parents),
                 !parents.isEmpty(),
                 (source, answer) -> {
-                    spans.add(answer.countTable());
-                    calls.add(answer.calls());
+                    double weight = range.weightOf(source.key());
+                    if (!range.isSampled()) {
+                        spans.add(answer.countTable());
+                    } else if (weight > 0) {
+                        spans.add(
+                                answer.countTable(),
+                                range.sample().expansionOf(source.key(), kinds));
+                    }
+                    calls.add(answer.calls(), weight);
                     boundarySpans.add(JoinedSplitTraces.sourceOf(source, answer));
                     session.holdJoin(boundarySpanBytes[0] += 2 * answer.fragments().memoryBytes());
                     session.hold(spans.memoryBytes() + calls.memoryBytes());
                 });
-        calls.addLinks(new FragmentJoin(boundarySpans), kinds, splitWeight(chosen));
+        calls.addLinks(
+                new FragmentJoin(boundarySpans),
+                kinds,
+                source -> splitWeight(chosen) * range.weightOf(source));
         session.keep(spans.memoryBytes() + calls.memoryBytes());
         operations = withOperations ? spans : operations;
         return calls;
@@ -404,8 +521,10 @@ public final class Population {
 
     /** Returns whether any of the traces counted so far was sampled before it was stored. */
     public boolean isWeighted() throws InterruptedException {
-        double read = operations != null && selection.isEverything() ? 1 : splitWeight(choice());
-        boolean ofSpans = operations != null && hasThresholds(operations, read);
+        boolean ofSpans =
+                operations != null
+                        && hasThresholds(
+                                operations, selection.isEverything() ? 1 : splitWeight(choice()));
         return ofSpans
                 || (counts != null
                         && (hasThresholds(counts.countTable, splitWeight(choice))
@@ -449,26 +568,33 @@ public final class Population {
      */
     public List<String> warnings() throws InterruptedException {
         List<String> warnings = new ArrayList<>(session.unreadable());
-        if (choice().extent().share() < 1) {
+        if (range.isSampled()) {
+            warnings.add(sampleWarning());
+        } else if (choice().extent().share() < 1) {
             warnings.add(
                     "The time range has too many traces to read them all. Figures that are marked"
                             + " are estimated from %s of them, and rare ones may be missing."
                                     .formatted(Figures.percent(choice.extent().share()))
                             + " Choose a shorter time to see all.");
         }
-        if (choice.splitWeight() > 1) {
+        if (choice != null && choice.splitWeight() > 1) {
             warnings.add(
                     "The query relates spans, and was tested on only %s of the traces that are stored"
                                     .formatted(Figures.percent(1 / choice.splitWeight()))
                             + " in several blocks. The figures are estimates, and rare errors may"
                             + " be missing. Choose a shorter time to see all.");
         }
+        if (missingErrors > 0 && withErrorDetails) {
+            warnings.add(
+                    "No sampled block has %s, which the list leaves out. Choose a shorter time to see all."
+                            .formatted(Figures.count(missingErrors, "rare error")));
+        }
         if (counts != null && counts.errors.isCut()) {
             warnings.add(
                     "There are thousands of different errors, so rare ones may be missing."
                             + " Choose a shorter time or one service to see more.");
         }
-        if (repeats() > 0) {
+        if (!range.isSampled() && repeats() > 0) {
             warnings.add(
                     "Some spans of this time were sent twice, or their traces have several roots (%s). They may count twice until their blocks are merged."
                             .formatted(Figures.count(repeats(), "case")));
@@ -477,5 +603,19 @@ public final class Population {
             warnings.add(THRESHOLDS);
         }
         return warnings;
+    }
+
+    private String sampleWarning() {
+        BlockSample sample = (errorsOfAll == null ? range : errorsOfAll.range).sample();
+        return "The time range has too many traces to read them all. Figures that are marked are"
+                + " estimated from %d of %d blocks, including those with bursts of errors%s."
+                        .formatted(
+                                sample.counted().size(),
+                                sample.representedCount(),
+                                selection.isEverything()
+                                        ? ", and from precomputed counts, which do not join split"
+                                                + " traces"
+                                        : "")
+                + " Choose a shorter time to see all.";
     }
 }

@@ -26,7 +26,7 @@ public final class ServiceNames {
         Set<String> services = new HashSet<>(named);
         if (services.stream().anyMatch(Services::hasNamespace)) {
             Selection range = population.selection();
-            CountTable all = population.session().sums(range.plan(range.seconds(), Kind.ENTRY));
+            CountTable all = population.sums(range.plan(range.seconds(), Kind.ENTRY));
             all.tallies().keySet().forEach(entry -> services.add(entry.service()));
         }
         return Services.shortener(services);

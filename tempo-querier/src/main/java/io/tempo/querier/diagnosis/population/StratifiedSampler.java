@@ -166,6 +166,8 @@ public final class StratifiedSampler {
                             add(source, answer, drawn);
                             population.session().hold(bytes[0] += answer.memoryBytes());
                         });
+        // Blocks that were read only for split traces have returned whole ones too.
+        drawn.entrySet().removeIf(one -> blockWeightOf(one.getKey(), one.getValue()) == 0);
         Map<Long, CountedTrace> traces =
                 Maps.toMap(
                         drawn.keySet(),
@@ -179,12 +181,21 @@ public final class StratifiedSampler {
                 (key, trace) -> {
                     Drawn one = drawn.get(key);
                     TraceMatch match = CallTreeBuilder.of(one.id, trace, one.fragments);
-                    double weight = weights.get(key) * match.details().adjustedCount();
+                    double weight =
+                            weights.get(key)
+                                    * match.details().adjustedCount()
+                                    * blockWeightOf(key, one);
                     sample.add(new WeightedTrace(match, weight, key, List.copyOf(one.sources)));
                     population.session().hold(bytes[0] += match.memoryBytes());
                 });
         sample.sort(Comparator.comparingDouble(one -> TraceOrder.shareUpTo(one.id())));
         return sample;
+    }
+
+    private double blockWeightOf(long key, Drawn trace) {
+        return joined.find(key) < 0
+                ? population.range().weightOf(trace.sources.iterator().next())
+                : population.range().weightOf(joined.get(joined.find(key)));
     }
 
     private HashIndex drawSplit() {
@@ -194,6 +205,7 @@ public final class StratifiedSampler {
                 JoinedTrace trace = joined.get(number);
                 if (population.plan().covers(trace.rows().countedSecond(trace.row()))
                         && !trace.rows().isOnlyLogged(trace.row())
+                        && population.range().weightOf(trace) > 0
                         && rates.draws(trace, joined.samplingHashOf(trace))) {
                     keys.add(joined.key(number));
                 }

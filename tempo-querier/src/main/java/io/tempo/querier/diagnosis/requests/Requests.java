@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.requests;
 
+import com.google.common.collect.Maps;
 import com.google.common.collect.Table;
 import com.google.common.collect.TreeBasedTable;
 
@@ -10,21 +11,22 @@ import io.tempo.core.counts.Stratum.Kind;
 import io.tempo.core.counts.Tally;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.count.Count;
-import io.tempo.querier.diagnosis.count.ErrorCounts;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.population.Population;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /** Counts the requests of a selection by their start and duration. Not thread-safe. */
 public final class Requests {
     private final Table<Integer, Integer, double[]> cells = TreeBasedTable.create();
-    private Count total = Count.NONE;
+    private final Map<Outcome, Count> byOutcome = new EnumMap<>(Outcome.class);
     private boolean lacksRoots;
     private boolean hasUnsureCells;
 
@@ -42,13 +44,14 @@ public final class Requests {
             // Blocks store counts of their root spans, so only the requests without a root are
             // estimated from the sample.
             strata.keySet().removeIf(stratum -> (stratum.variant() & Stratum.ROOTLESS) == 0);
-            strata.putAll(session.sums(population.plan().of(Kind.REQUEST)).tallies());
+            strata.putAll(population.sums(population.plan().of(Kind.REQUEST)).tallies());
         }
-        strata.forEach(requests::add);
+        boolean isScaled = population.range().isSampled() && !selection.isEverything();
+        strata.forEach((stratum, tally) -> requests.add(stratum, tally, isScaled));
         return requests.report(population);
     }
 
-    private void add(Stratum stratum, Tally tally) {
+    private void add(Stratum stratum, Tally tally, boolean isScaled) {
         double weight = stratum.adjustedCount();
         lacksRoots |= (stratum.variant() & Stratum.ROOTLESS) != 0;
         hasUnsureCells |= (stratum.variant() & Stratum.UNSURE) != 0;
@@ -63,16 +66,33 @@ public final class Requests {
                                             ? weight * (double) more
                                             : 0;
                         });
-        total = total.plus(Count.of(weight * (double) tally.count(), weight == 1));
+        byOutcome.merge(
+                stratum.outcome(),
+                Count.of(weight * (double) tally.count(), weight == 1 && !isScaled),
+                Count::plus);
+    }
+
+    private Count requests(Predicate<Outcome> wanted) {
+        return Maps.filterKeys(byOutcome, wanted::test).values().stream()
+                .reduce(Count.NONE, Count::plus);
     }
 
     private RequestReport report(Population population) throws InterruptedException {
-        ErrorCounts errors = population.errors();
-        Count failed = errors.requests(Outcome.FAILED::equals);
-        Count withErrors = errors.requests(outcome -> outcome != Outcome.BACKGROUND);
+        Count total = requests(_ -> true);
+        // Of a long range, the counts of requests are better than any sample of errors.
+        boolean isSampled = population.range().isSampled();
+        Count failed =
+                isSampled
+                        ? requests(Outcome.FAILED::equals)
+                        : population.errors().requests(Outcome.FAILED::equals);
+        Count withErrors =
+                isSampled
+                        ? requests(outcome -> outcome != Outcome.NO_ERRORS)
+                        : population.errors().requests(outcome -> outcome != Outcome.BACKGROUND);
         boolean isEstimate =
                 total.isEstimate() || !population.isCertain() || population.mayLackRoots();
-        boolean mayLackErrors = population.mayLackErrors() && !population.isCertain();
+        boolean mayLackErrors =
+                isSampled || (population.mayLackErrors() && !population.isCertain());
         Map<String, Boolean> estimated = new LinkedHashMap<>();
         estimated.put("requests", isEstimate);
         estimated.put("failedRequests", failed.isEstimate() || mayLackErrors);

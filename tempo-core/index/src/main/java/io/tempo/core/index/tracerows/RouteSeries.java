@@ -14,6 +14,7 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -132,6 +133,38 @@ public final class RouteSeries implements Weighed {
         return sum.build();
     }
 
+    /**
+     * Returns the steps that begin from {@code fromSecond} to before {@code toSecond}, without the
+     * series that have no requests in them.
+     */
+    public RouteSeries between(long fromSecond, long toSecond) {
+        long from = Math.ceilDiv(fromSecond, stepSeconds);
+        long to = Math.ceilDiv(toSecond, stepSeconds);
+        IntPredicate isKept = cell -> cells.get(STEP, cell) >= from && cells.get(STEP, cell) < to;
+        if (IntStream.range(0, keys.size())
+                .allMatch(
+                        series ->
+                                firstCells[series] < firstCells[series + 1]
+                                        && isKept.test(firstCells[series])
+                                        && isKept.test(firstCells[series + 1] - 1))) {
+            return this;
+        }
+        List<SeriesKey> keptKeys = new ArrayList<>();
+        PackedColumns.Builder kept = new PackedColumns.Builder(COLUMNS);
+        for (int series = 0; series < keys.size(); series++) {
+            int before = kept.rows();
+            for (int cell = firstCells[series]; cell < firstCells[series + 1]; cell++) {
+                if (isKept.test(cell)) {
+                    kept.addRow(cells, cell).set(SERIES, keptKeys.size());
+                }
+            }
+            if (kept.rows() > before) {
+                keptKeys.add(keys.get(series));
+            }
+        }
+        return new RouteSeries(stepSeconds, List.copyOf(keptKeys), kept.build());
+    }
+
     /** Returns the length of a step in seconds. */
     public int stepSeconds() {
         return stepSeconds;
@@ -233,7 +266,7 @@ public final class RouteSeries implements Weighed {
          * Adds other series under new keys. Stops and returns false once the sum exceeds {@code
          * maxCells}.
          */
-        private boolean add(RouteSeries other, UnaryOperator<SeriesKey> renaming, int maxCells) {
+        boolean add(RouteSeries other, UnaryOperator<SeriesKey> renaming, int maxCells) {
             for (int series = 0; series < other.keys.size() && fits(maxCells); series++) {
                 int own = numberOf(renaming.apply(other.keys.get(series)));
                 other.forEach(

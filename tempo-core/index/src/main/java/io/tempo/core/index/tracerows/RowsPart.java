@@ -16,7 +16,7 @@ import java.util.List;
 /**
  * The part of a block's index that holds the rows (per-trace, per-error and per-span summaries),
  * their sums, and the route series. This class writes and reads it. Day files, which merge the
- * indexes of many blocks, do not have this part.
+ * indexes of many blocks, have no rows, but add up the sums and the series ({@link SummedRows}).
  *
  * <p>The version numbers in the section names change whenever the rules for names, outcomes, calls
  * or causes change. Methods that read throw {@link IOException} if the index is missing or damaged.
@@ -112,5 +112,8 @@ public final class RowsPart implements IndexPart {
     }
 
     @Override
-    public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes) {}
+    public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
+            throws IOException {
+        SummedRowsWriter.write(blocks, out, memoryBytes);
+    }
 }

@@ -45,6 +45,9 @@ abstract sealed class Accumulator permits Counts, Extremes, Sums, Buckets, Sketc
         throw new UnsupportedOperationException("only counts of spans can be subtracted");
     }
 
+    /** Multiplies the number of spans in each interval by a factor of at least 1. */
+    abstract void scale(double[] factors);
+
     /** How many series there are. */
     abstract int size();
 

@@ -98,6 +98,11 @@ final class Buckets extends Accumulator {
     }
 
     @Override
+    void scale(double[] factors) {
+        grid.scale(factors);
+    }
+
+    @Override
     int size() {
         return grid.rows();
     }

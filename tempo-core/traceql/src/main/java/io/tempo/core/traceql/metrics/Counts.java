@@ -45,6 +45,11 @@ final class Counts extends Accumulator {
     }
 
     @Override
+    void scale(double[] factors) {
+        grid.scale(factors);
+    }
+
+    @Override
     int size() {
         return grid.rows();
     }

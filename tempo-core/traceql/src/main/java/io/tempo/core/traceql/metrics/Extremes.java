@@ -51,6 +51,11 @@ final class Extremes extends Accumulator {
     }
 
     @Override
+    void scale(double[] factors) {
+        // The extremes of a sample are the best estimate that there is.
+    }
+
+    @Override
     int size() {
         return grid.rows();
     }

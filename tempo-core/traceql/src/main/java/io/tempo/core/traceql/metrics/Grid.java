@@ -72,6 +72,13 @@ final class Grid {
         }
     }
 
+    /** Multiplies the cells of each interval by a factor. */
+    void scale(double[] factors) {
+        for (int cell = 0; cell < rows * intervals; cell++) {
+            cells[cell] *= factors[cell % intervals];
+        }
+    }
+
     boolean isZero(int row) {
         return Arrays.stream(cells, start(row), start(row + 1)).allMatch(cell -> cell == 0);
     }

@@ -65,6 +65,14 @@ public final class PartialSeries {
     }
 
     /**
+     * Scales a sample up: multiplies the number of spans in each interval by a factor of at least 1.
+     * Not for {@code compare}.
+     */
+    public void scale(double[] factors) {
+        units.forEach(unit -> ((GroupedSeries) unit).accumulator().scale(factors));
+    }
+
+    /**
      * Begins to add spans that were counted earlier. Nothing else is added until that is finished.
      *
      * @param aggregation its place in {@link MetricsPlan#aggregations}

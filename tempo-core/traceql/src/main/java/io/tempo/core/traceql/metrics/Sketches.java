@@ -236,6 +236,19 @@ final class Sketches extends Accumulator {
     }
 
     @Override
+    void scale(double[] factors) {
+        for (int cell = 0; cell < groups * intervals; cell++) {
+            if (cells[cell] != null) {
+                for (Sketch.Reader in = new Sketch.Reader(cells[cell]); in.next(); ) {
+                    long count = Math.round(factors[cell % intervals] * (double) in.count);
+                    writer.add(in.key, Math.clamp(count, 1, Sketch.MAX_COUNT));
+                }
+                set(cell, writer.finish());
+            }
+        }
+    }
+
+    @Override
     int size() {
         return groups;
     }

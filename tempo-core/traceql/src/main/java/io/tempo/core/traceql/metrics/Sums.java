@@ -69,6 +69,13 @@ final class Sums extends Accumulator {
     }
 
     @Override
+    void scale(double[] factors) {
+        sums.scale(factors);
+        lost.scale(factors);
+        weights.scale(factors);
+    }
+
+    @Override
     int size() {
         return sums.rows();
     }

@@ -1,0 +1,80 @@
+package io.tempo.core.index.tracerows;
+
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Stratum;
+import io.tempo.core.index.file.Weighed;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * How many traces have each error in each of some blocks, which are numbered from 0. A sample of
+ * blocks is chosen with these counts, so that it does not miss an outage. It has the size limits of
+ * a {@link CountTable}, and is thread-safe only as long as nothing is added.
+ */
+public final class ErrorsByBlock implements Weighed {
+    /** Has one step for each block. */
+    private final CountTable counts;
+
+    /** Creates counts of zero for a number of blocks. */
+    public ErrorsByBlock(int blocks) {
+        this(new CountTable(new CountPlan(0, blocks, 1, Set.of(Stratum.Kind.ERROR))));
+    }
+
+    private ErrorsByBlock(CountTable counts) {
+        this.counts = counts;
+    }
+
+    /** Adds the errors among the {@link RowSums} of a block. */
+    public void add(int block, CountTable sums) {
+        sums.of(Stratum.Kind.ERROR).forEach((error, tally) -> add(block, error, tally.count()));
+    }
+
+    /** Adds other counts; {@code numbers} renumbers their blocks, and gives -1 to skip one. */
+    public void add(ErrorsByBlock other, IntUnaryOperator numbers) {
+        for (var error : other.counts.tallies().entrySet()) {
+            error.getValue()
+                    .cells()
+                    .forEach(
+                            (block, _, traces) ->
+                                    add(numbers.applyAsInt((int) block), error.getKey(), traces));
+        }
+    }
+
+    private void add(int block, Stratum error, long traces) {
+        if (block >= 0) {
+            counts.tally(error).add(counts.plan(), block, 0, traces);
+        }
+    }
+
+    /** Returns the errors that any block has. */
+    public Set<Stratum> errors() {
+        return counts.tallies().keySet();
+    }
+
+    /** Returns the traces with one of the {@link #errors} in all blocks together. */
+    public long totalOf(Stratum error) {
+        return counts.tallies().get(error).count();
+    }
+
+    /** Returns the traces with one of the {@link #errors} in each block. */
+    public double[] tracesWith(Stratum error) {
+        return counts.tallies().get(error).bySteps((int) counts.plan().steps());
+    }
+
+    @Override
+    public long memoryBytes() {
+        return counts.memoryBytes();
+    }
+
+    byte[] toBytes() {
+        return counts.toBytes();
+    }
+
+    static ErrorsByBlock fromBytes(ByteBuffer bytes) throws IOException {
+        return new ErrorsByBlock(CountTable.fromBytes(bytes));
+    }
+}

@@ -1,0 +1,124 @@
+package io.tempo.core.index.tracerows;
+
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Stratum.Kind;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.Weighed;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * One section of a day file with sums of what its members' {@link RowsPart} has counted. Each page
+ * is the sum of some members. A member can be missing from all pages, and must then be asked
+ * itself. {@link SummedRowsWriter} writes the sections. Immutable.
+ *
+ * @param <T> the content of a page
+ */
+public final class SummedRows<T extends Weighed> {
+    /** The traces, requests and errors by minute. */
+    public static final CountPlan REQUEST_PLAN = planOf(60, Kind.TRACE, Kind.REQUEST, Kind.ERROR);
+
+    /** The spans by operation. There are far more operations than errors, hence longer steps. */
+    public static final CountPlan SPAN_PLAN = planOf(300, Kind.ENTRY, Kind.INNER);
+
+    /** The steps in which route series are summed, in seconds. Each divides the next. */
+    public static final List<Integer> ROUTE_STEPS = List.of(RouteSeries.STEP_SECONDS, 60, 600);
+
+    /** The errors of each member, by its number in the file. */
+    public static final SummedRows<ErrorsByBlock> ERRORS =
+            new SummedRows<>("errors", ErrorsByBlock.class, ErrorsByBlock::fromBytes);
+
+    private final String name;
+    private final Class<T> type;
+    private final IndexFile.PageDecoder<T> decoder;
+
+    /** A page of counts. The table is shared, and must not be modified. */
+    public record Counts(CountTable table) implements Weighed {
+        @Override
+        public long memoryBytes() {
+            return table.memoryBytes();
+        }
+    }
+
+    private SummedRows(String name, Class<T> type, IndexFile.PageDecoder<T> decoder) {
+        this.name = name;
+        this.type = type;
+        this.decoder = decoder;
+    }
+
+    private static CountPlan planOf(long stepSeconds, Kind... kinds) {
+        return new CountPlan(0, CountPlan.MAX_SECOND, stepSeconds, Set.of(kinds));
+    }
+
+    /** Returns the section with the counts of {@link #REQUEST_PLAN} or {@link #SPAN_PLAN}. */
+    public static SummedRows<Counts> counts(CountPlan plan) {
+        return new SummedRows<>(
+                plan.equals(REQUEST_PLAN) ? "requests" : "spans",
+                Counts.class,
+                page -> new Counts(CountTable.fromBytes(page)));
+    }
+
+    /** Returns the section with the coarsest route series that add up to the given steps. */
+    public static SummedRows<RouteSeries> routes(int stepSeconds) {
+        int stored =
+                ROUTE_STEPS.reversed().stream()
+                        .filter(step -> stepSeconds % step == 0)
+                        .findFirst()
+                        .orElseThrow();
+        return new SummedRows<>(
+                "routes-" + stored + "s",
+                RouteSeries.class,
+                page -> RouteSeries.read(new PageInput(page)));
+    }
+
+    /** The version changes with those of the sections of {@link RowsPart} that are summed. */
+    String section() {
+        return "summed-" + name + ".1";
+    }
+
+    /** The section whose only page lists the members of each page of {@link #section}. */
+    String directory() {
+        return "summed-" + name + "-members.1";
+    }
+
+    /**
+     * Returns the numbers of the members that each page sums; nothing if the file lacks this
+     * section.
+     *
+     * @throws IOException if the file is missing or damaged
+     */
+    public List<BitSet> membersByPage(IndexFile file) throws IOException {
+        if (file.pageCount(directory()) == 0) {
+            return List.of();
+        }
+        return file.decode(
+                directory(),
+                0,
+                page -> {
+                    PageInput in = new PageInput(page);
+                    List<BitSet> pages = new ArrayList<>();
+                    while (pages.size() < file.pageCount(section())) {
+                        pages.add(in.readBits());
+                        if (pages.getLast().length() > file.members().size()) {
+                            throw new IOException("a sum has a member that the file lacks");
+                        }
+                    }
+                    return pages;
+                });
+    }
+
+    /**
+     * Reads a page through the index cache.
+     *
+     * @throws IOException if the file is missing or damaged
+     */
+    public T read(IndexFile file, int page) throws IOException {
+        return file.decoded(section(), page, type, decoder);
+    }
+}

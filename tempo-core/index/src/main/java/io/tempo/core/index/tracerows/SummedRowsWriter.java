@@ -1,0 +1,193 @@
+package io.tempo.core.index.tracerows;
+
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexWriter;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.index.file.StoredPage;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * Writes the {@link SummedRows} of a day file, in one pass with two reads for each member. A page
+ * is closed when its sum has used up its memory, so the number of members is not limited.
+ */
+final class SummedRowsWriter {
+    /**
+     * A section may take this share of its blocks' bytes, plus {@link #FREE_BYTES}. Beyond that,
+     * pages are left out: small blocks have sparse series, whose sums would nearly double them.
+     */
+    private static final double SHARE_OF_BLOCKS = 0.004;
+
+    private static final long FREE_BYTES = 16 << 10;
+
+    /** The heap for the sum of one page. With route series, the page then has about 2 MB. */
+    private static final long MAX_SUM_BYTES = 12 << 20;
+
+    /** The heap of a cell while route series are added up. */
+    private static final int CELL_BYTES = 72;
+
+    private SummedRowsWriter() {}
+
+    /** The sum of the members of one page. */
+    private interface Sum {
+        void add(int member, CountTable counts, RouteSeries routes);
+
+        boolean fits(long bytes);
+
+        /** Returns the page, and starts an empty sum. */
+        byte[] finish();
+    }
+
+    static void write(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
+            throws IOException {
+        List<Section> sections = new ArrayList<>();
+        sections.add(new Section(SummedRows.ERRORS, new ErrorSum(blocks.size()), out));
+        for (CountPlan plan : List.of(SummedRows.REQUEST_PLAN, SummedRows.SPAN_PLAN)) {
+            sections.add(new Section(SummedRows.counts(plan), new CountSum(plan), out));
+        }
+        for (int step : SummedRows.ROUTE_STEPS) {
+            sections.add(new Section(SummedRows.routes(step), new RouteSum(step), out));
+        }
+        long sumBytes = Math.min(MAX_SUM_BYTES, memoryBytes / sections.size());
+        for (int member = 0; member < blocks.size(); member++) {
+            IndexFile block = blocks.get(member);
+            if (!RowsPart.isIn(block)) {
+                continue;
+            }
+            CountTable counts = RowsPart.sums(block);
+            RouteSeries routes = RowsPart.routes(block);
+            for (Section section : sections) {
+                section.sum.add(member, counts, routes);
+                section.members.set(member);
+                section.spareBytes +=
+                        SHARE_OF_BLOCKS * (double) block.members().getFirst().dataBytes();
+                if (!section.sum.fits(sumBytes)) {
+                    section.endPage();
+                }
+            }
+        }
+        for (Section section : sections) {
+            section.finish();
+        }
+    }
+
+    private static final class Section {
+        final SummedRows<?> name;
+        final Sum sum;
+        final IndexWriter out;
+        final PageOutput directory = new PageOutput();
+        final BitSet members = new BitSet();
+        double spareBytes = FREE_BYTES;
+
+        Section(SummedRows<?> name, Sum sum, IndexWriter out) {
+            this.name = name;
+            this.sum = sum;
+            this.out = out;
+        }
+
+        void endPage() throws IOException {
+            byte[] page = sum.finish();
+            int bytes = StoredPage.of(page).length();
+            if (bytes <= spareBytes) {
+                spareBytes -= bytes;
+                out.page(name.section(), page);
+                directory.writeBits(members);
+            }
+            members.clear();
+        }
+
+        void finish() throws IOException {
+            if (!members.isEmpty()) {
+                endPage();
+            }
+            if (directory.size() > 0) {
+                out.headPage(name.directory(), directory.toByteArray());
+            }
+        }
+    }
+
+    private static final class ErrorSum implements Sum {
+        private final int members;
+        private ErrorsByBlock sum;
+
+        ErrorSum(int members) {
+            this.members = members;
+            sum = new ErrorsByBlock(members);
+        }
+
+        @Override
+        public void add(int member, CountTable counts, RouteSeries routes) {
+            sum.add(member, counts);
+        }
+
+        @Override
+        public boolean fits(long bytes) {
+            return sum.memoryBytes() <= bytes;
+        }
+
+        @Override
+        public byte[] finish() {
+            byte[] page = sum.toBytes();
+            sum = new ErrorsByBlock(members);
+            return page;
+        }
+    }
+
+    private static final class CountSum implements Sum {
+        private CountTable sum;
+
+        CountSum(CountPlan plan) {
+            sum = new CountTable(plan);
+        }
+
+        @Override
+        public void add(int member, CountTable counts, RouteSeries routes) {
+            sum.add(counts);
+        }
+
+        @Override
+        public boolean fits(long bytes) {
+            return sum.memoryBytes() <= bytes;
+        }
+
+        @Override
+        public byte[] finish() {
+            byte[] page = sum.toBytes();
+            sum = new CountTable(sum.plan());
+            return page;
+        }
+    }
+
+    private static final class RouteSum implements Sum {
+        private final int stepSeconds;
+        private RouteSeries.Builder sum;
+
+        RouteSum(int stepSeconds) {
+            this.stepSeconds = stepSeconds;
+            sum = new RouteSeries.Builder(stepSeconds);
+        }
+
+        @Override
+        public void add(int member, CountTable counts, RouteSeries routes) {
+            sum.add(routes, key -> key, Integer.MAX_VALUE);
+        }
+
+        @Override
+        public boolean fits(long bytes) {
+            return sum.fits((int) (bytes / CELL_BYTES));
+        }
+
+        @Override
+        public byte[] finish() {
+            PageOutput page = new PageOutput();
+            sum.build().write(page);
+            sum = new RouteSeries.Builder(stepSeconds);
+            return page.toByteArray();
+        }
+    }
+}

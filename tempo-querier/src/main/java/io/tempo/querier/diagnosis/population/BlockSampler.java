@@ -1,0 +1,333 @@
+package io.tempo.querier.diagnosis.population;
+
+import com.google.common.hash.Hashing;
+
+import io.tempo.core.counts.Stratum;
+import io.tempo.core.index.tracerows.ErrorsByBlock;
+import io.tempo.querier.diagnosis.count.TraceRange;
+import io.tempo.querier.job.SourceFragments;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Draws a stratified sample of the blocks of a long time range. Of 6,000 blocks, two have a
+ * five-minute outage, so a uniform sample would miss it, or else multiply it by hundreds. The error
+ * counts of each block are known, and divide the blocks into strata:
+ *
+ * <ol>
+ *   <li>A <em>burst</em> is a run of blocks that have far more of an error than the range has on
+ *       average. The largest bursts get up to half of the sample, and short ones are read whole.
+ *   <li>The other blocks are divided by time into runs of equally many traces. One block of each is
+ *       drawn, with a probability in proportion to its traces.
+ *   <li>A sample for counting errors also gets a block for each error that it still lacks.
+ * </ol>
+ *
+ * <p>The same blocks give the same sample, so the requests of a page agree. Not thread-safe.
+ */
+final class BlockSampler {
+    /** A block is in a burst if it has this many times the expected traces with an error. */
+    private static final double BURST_FACTOR = 3;
+
+    /** It also needs this Poisson log-likelihood ratio, which chance gives to one in millions. */
+    private static final double BURST_SCORE = 15;
+
+    /** Bursts of one error are separate if they are further apart than this. */
+    private static final long BURST_GAP_NANOS = 600_000_000_000L;
+
+    private final TraceRange extent;
+    private final List<SourceFragments> sources;
+
+    /** The blocks that may be counted, by time. A block's number is its index. */
+    private final List<SourceFragments> blocks;
+
+    private final double[] tracesInRange;
+    private final ErrorsByBlock errors;
+
+    /** The errors, the most frequent first. */
+    private final List<Stratum> errorsByCount;
+
+    /** For each block of a burst, its error; null for other blocks. */
+    private final Stratum[] burstErrors;
+
+    private final double[] scores;
+
+    /**
+     * @param rank 0 for the largest burst of its error, 1 for the next
+     */
+    private record Burst(Stratum error, List<Integer> blocks, double score, int rank) {}
+
+    /**
+     * Reads the error counts of the blocks.
+     *
+     * @param sources all sources within reach of the time range
+     * @param candidates those in the range that may match the filter
+     */
+    BlockSampler(
+            StoredSums sums,
+            TraceRange extent,
+            List<SourceFragments> sources,
+            List<SourceFragments> candidates)
+            throws InterruptedException {
+        this.extent = extent;
+        this.sources = byTime(sources);
+        blocks = byTime(candidates).stream().filter(CountedRange::isBlock).toList();
+        tracesInRange =
+                blocks.stream()
+                        .mapToDouble(block -> CountedRange.traces(List.of(block), extent, 0))
+                        .toArray();
+        errors = sums.errorsOf(blocks);
+        errorsByCount =
+                errors.errors().stream()
+                        .sorted(
+                                Comparator.comparingLong((Stratum error) -> -errors.totalOf(error))
+                                        .thenComparingLong(Stratum::error)
+                                        .thenComparingLong(Stratum::message))
+                        .toList();
+        burstErrors = new Stratum[blocks.size()];
+        scores = new double[blocks.size()];
+        scoreBlocks();
+    }
+
+    private static List<SourceFragments> byTime(List<SourceFragments> sources) {
+        return sources.stream()
+                .sorted(
+                        Comparator.comparingLong(
+                                        (SourceFragments one) ->
+                                                one.times().min() / 2 + one.times().max() / 2)
+                                .thenComparing(one -> one.key().toString()))
+                .toList();
+    }
+
+    private void scoreBlocks() {
+        double[] traces = blocks.stream().mapToDouble(CountedRange::tracesOf).toArray();
+        double all = Arrays.stream(traces).sum();
+        for (Stratum error : errorsByCount) {
+            double[] counts = errors.tracesWith(error);
+            double rate = (double) errors.totalOf(error) / all;
+            for (int block = 0; block < counts.length; block++) {
+                double expected = rate * Math.max(1, traces[block]);
+                if (counts[block] >= BURST_FACTOR * expected) {
+                    double score =
+                            counts[block] * Math.log(counts[block] / expected)
+                                    - (counts[block] - expected);
+                    if (score >= Math.max(BURST_SCORE, scores[block])) {
+                        scores[block] = score;
+                        burstErrors[block] = error;
+                    }
+                }
+            }
+        }
+    }
+
+    /**
+     * Draws a sample.
+     *
+     * @param ofErrors whether it should have as many different errors as possible
+     */
+    BlockSample draw(SampleLimit limit, boolean ofErrors) {
+        // For each block, the sampled block that represents it; -1 until that is decided.
+        int[] representatives = new int[blocks.size()];
+        Arrays.setAll(representatives, block -> blocks.size() <= limit.blocks() ? block : -1);
+        if (blocks.size() > limit.blocks()) {
+            drawFocus(limit, representatives);
+            drawBursts(limit.blocks() / 2 - drawn(representatives).size(), representatives);
+            int left = limit.blocks() - drawn(representatives).size();
+            drawByTime(
+                    ofErrors && !limit.isForced() ? Math.ceilDiv(left, 3) : left, representatives);
+            drawMissingErrors(limit.blocks(), representatives);
+        }
+        Map<Object, List<SourceFragments>> represented = new LinkedHashMap<>();
+        List<SourceFragments> counted = new ArrayList<>();
+        drawn(representatives).forEach(block -> counted.add(blocks.get(block)));
+        sources.stream().filter(source -> !CountedRange.isBlock(source)).forEach(counted::add);
+        counted.forEach(source -> represented.put(source.key(), new ArrayList<>(List.of(source))));
+        for (int block = 0; block < blocks.size(); block++) {
+            if (representatives[block] != block) {
+                represented.get(blocks.get(representatives[block]).key()).add(blocks.get(block));
+            }
+        }
+        return new BlockSample(
+                extent,
+                counted,
+                represented,
+                neighboursOf(represented.keySet(), limit.neighbours()));
+    }
+
+    private static List<Integer> drawn(int[] representatives) {
+        return IntStream.range(0, representatives.length)
+                .filter(block -> representatives[block] == block)
+                .boxed()
+                .toList();
+    }
+
+    private void drawFocus(SampleLimit limit, int[] representatives) {
+        errorsByCount.stream()
+                .filter(limit.focus())
+                .limit(1)
+                .map(error -> highest(errors.tracesWith(error)))
+                .forEach(block -> representatives[block] = block);
+    }
+
+    private static int highest(double[] counts) {
+        int highest = 0;
+        for (int block = 1; block < counts.length; block++) {
+            highest = counts[block] >= counts[highest] ? block : highest;
+        }
+        return highest;
+    }
+
+    private void drawBursts(int size, int[] representatives) {
+        List<Burst> bursts = burstsAmong(representatives);
+        List<Burst> chosen = bursts.subList(0, Math.clamp(size, 0, bursts.size()));
+        // A burst that is left out joins the smallest chosen one of its error.
+        Map<Stratum, List<Integer>> smallest = new HashMap<>();
+        chosen.forEach(burst -> smallest.put(burst.error, burst.blocks));
+        for (Burst burst : bursts.subList(chosen.size(), bursts.size())) {
+            if (smallest.containsKey(burst.error)) {
+                smallest.get(burst.error).addAll(burst.blocks);
+            }
+        }
+        int spare = size - chosen.size();
+        for (Burst burst : chosen) {
+            if (burst.blocks.size() - 1 <= spare) {
+                spare -= burst.blocks.size() - 1;
+                burst.blocks.forEach(block -> representatives[block] = block);
+            } else {
+                int typical = typicalOf(burst);
+                burst.blocks.forEach(block -> representatives[block] = typical);
+            }
+        }
+    }
+
+    /**
+     * The largest burst of each error comes first, so that a nightly one cannot take all places.
+     */
+    private List<Burst> burstsAmong(int[] representatives) {
+        Map<Stratum, List<List<Integer>>> runs = new LinkedHashMap<>();
+        for (int block = 0; block < blocks.size(); block++) {
+            if (burstErrors[block] == null || representatives[block] >= 0) {
+                continue;
+            }
+            List<List<Integer>> own =
+                    runs.computeIfAbsent(burstErrors[block], _ -> new ArrayList<>());
+            if (own.isEmpty()
+                    || blocks.get(block).times().min()
+                                    - blocks.get(own.getLast().getLast()).times().max()
+                            > BURST_GAP_NANOS) {
+                own.add(new ArrayList<>());
+            }
+            own.getLast().add(block);
+        }
+        List<Burst> bursts = new ArrayList<>();
+        runs.forEach(
+                (error, own) -> {
+                    own.sort(Comparator.comparingDouble(run -> -scoreOf(run)));
+                    for (int rank = 0; rank < own.size(); rank++) {
+                        bursts.add(new Burst(error, own.get(rank), scoreOf(own.get(rank)), rank));
+                    }
+                });
+        bursts.sort(Comparator.comparingInt(Burst::rank).thenComparingDouble(one -> -one.score));
+        return bursts;
+    }
+
+    private double scoreOf(List<Integer> run) {
+        return run.stream().mapToDouble(block -> scores[block]).sum();
+    }
+
+    /** Returns the block whose error rate is closest to that of its whole burst. */
+    private int typicalOf(Burst burst) {
+        double[] counts = errors.tracesWith(burst.error);
+        double rate =
+                burst.blocks.stream().mapToDouble(block -> counts[block]).sum()
+                        / burst.blocks.stream().mapToDouble(block -> tracesInRange[block]).sum();
+        return Collections.min(
+                burst.blocks,
+                Comparator.comparingDouble(
+                        block -> Math.abs(counts[block] / tracesInRange[block] - rate)));
+    }
+
+    private void drawByTime(int size, int[] representatives) {
+        List<Integer> rest =
+                IntStream.range(0, blocks.size())
+                        .filter(block -> representatives[block] < 0)
+                        .boxed()
+                        .toList();
+        double all = rest.stream().mapToDouble(block -> tracesInRange[block]).sum();
+        Map<Integer, List<Integer>> runs = new HashMap<>();
+        double before = 0;
+        for (int block : rest) {
+            int run = (int) Math.min(size - 1, size * (before + tracesInRange[block] / 2) / all);
+            runs.computeIfAbsent(run, _ -> new ArrayList<>()).add(block);
+            before += tracesInRange[block];
+        }
+        for (List<Integer> run : runs.values()) {
+            // A burst that did not get a place must not represent hundreds of ordinary blocks.
+            int drawn =
+                    Collections.min(
+                            run,
+                            Comparator.comparing((Integer block) -> burstErrors[block] != null)
+                                    .thenComparingDouble(this::drawOrderOf));
+            run.forEach(block -> representatives[block] = drawn);
+        }
+    }
+
+    /**
+     * An exponential variate from the block's id, whose rate is the block's traces (Efraimidis and
+     * Spirakis, "Weighted random sampling with a reservoir", 2006). A range that has moved on a
+     * little thus keeps most of its sample, which queriers have cached.
+     */
+    private double drawOrderOf(int block) {
+        long hash =
+                Hashing.farmHashFingerprint64()
+                        .hashString(blocks.get(block).key().toString(), StandardCharsets.UTF_8)
+                        .asLong();
+        return -Math.log(Math.scalb((double) (hash >>> 11) + 1, -53)) / tracesInRange[block];
+    }
+
+    private void drawMissingErrors(int size, int[] representatives) {
+        List<Integer> drawn = new ArrayList<>(drawn(representatives));
+        for (Stratum error : errorsByCount) {
+            if (drawn.size() >= size) {
+                return;
+            }
+            double[] counts = errors.tracesWith(error);
+            if (drawn.stream().allMatch(block -> counts[block] == 0)) {
+                int block = highest(counts);
+                representatives[block] = block;
+                drawn.add(block);
+            }
+        }
+    }
+
+    /** Returns the blocks just before and after the counted ones. */
+    private List<SourceFragments> neighboursOf(Set<Object> counted, int size) {
+        Set<Integer> neighbours = new LinkedHashSet<>();
+        for (int at = 0; at < sources.size(); at++) {
+            SourceFragments source = sources.get(at);
+            if (!counted.contains(source.key())) {
+                continue;
+            }
+            var reach = CountedRange.secondsOf(source, extent.reachSeconds());
+            for (int next : List.of(at - 1, at + 1)) {
+                if (next >= 0
+                        && next < sources.size()
+                        && !counted.contains(sources.get(next).key())
+                        && reach.isConnected(CountedRange.secondsOf(sources.get(next), 0))) {
+                    neighbours.add(next);
+                }
+            }
+        }
+        return neighbours.stream().limit(size).map(sources::get).toList();
+    }
+}

@@ -1,0 +1,178 @@
+package io.tempo.querier.diagnosis.population;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Stratum.Kind;
+import io.tempo.core.index.tracerows.ErrorsByBlock;
+import io.tempo.core.index.tracerows.RouteSeries;
+import io.tempo.core.index.tracerows.SeriesList;
+import io.tempo.core.index.tracerows.SummedRows;
+import io.tempo.querier.diagnosis.count.CountRoutes;
+import io.tempo.querier.diagnosis.count.KeyBloomFilter;
+import io.tempo.querier.diagnosis.count.RowsQuery;
+import io.tempo.querier.diagnosis.count.RowsResult;
+import io.tempo.querier.diagnosis.count.SelectedTraces;
+import io.tempo.querier.diagnosis.count.SumStoredCounts;
+import io.tempo.querier.diagnosis.count.TraceRange;
+import io.tempo.querier.frontend.DiagnosisQueries;
+import io.tempo.querier.job.SourceFragments;
+
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Adds up the counts and route series that indexes have precomputed for all traces. Day files have
+ * the sums of many blocks. Any other block is asked by a job, for all its time and in the steps of
+ * a day file. The result is then the same, and the result cache can serve every time range. A trace
+ * that is stored in several blocks counts in each. Not thread-safe.
+ */
+final class StoredSums {
+    private static final TraceRange ALL_TIMES = TraceRange.of(0, CountPlan.MAX_SECOND);
+
+    private final DiagnosisSession session;
+    private final DiagnosisQueries queries;
+
+    StoredSums(DiagnosisSession session) {
+        this.session = session;
+        this.queries = session.queries();
+    }
+
+    /** Returns the counts of a plan to the second, with a job for each block. */
+    CountTable exactCounts(CountPlan plan) throws InterruptedException {
+        CountTable all = new CountTable(plan);
+        addExactly(plan, all);
+        session.keep(all.memoryBytes());
+        return all;
+    }
+
+    /**
+     * Returns the counts of a plan from day files. The totals are those of {@link #exactCounts},
+     * but a count can be in a step that is too early by less than a day file's step.
+     */
+    CountTable summedCounts(CountPlan plan) throws InterruptedException {
+        CountTable all = new CountTable(plan);
+        for (CountPlan stored : List.of(SummedRows.REQUEST_PLAN, SummedRows.SPAN_PLAN)) {
+            if (!Collections.disjoint(stored.kinds(), plan.kinds())) {
+                addSummed(stored, all);
+            }
+        }
+        session.keep(all.memoryBytes());
+        return all;
+    }
+
+    private void addSummed(CountPlan stored, CountTable all) throws InterruptedException {
+        long step = stored.stepSeconds();
+        long start = all.plan().startSecond();
+        long end = all.plan().endSecond() + 1;
+        long from = Math.min(end, Math.ceilDiv(start, step) * step);
+        long to = Math.max(from, end / step * step);
+        Consumer<CountTable> add =
+                sum -> {
+                    all.add(sum, from, to);
+                    session.hold(all.memoryBytes());
+                };
+        if (from < to) {
+            List<SourceFragments> rest =
+                    queries.readSums(
+                            SummedRows.counts(stored),
+                            sourcesIn(TraceRange.of(from, to - 1)),
+                            (sum, _) -> add.accept(sum.table()));
+            ask(
+                    rest,
+                    new SumStoredCounts(stored),
+                    new SumStoredCounts(new CountPlan(from, to - 1, step, stored.kinds())),
+                    (_, answer) -> add.accept(answer.countTable()));
+        }
+        // The range begins and ends within a stored step.
+        Set<Kind> kinds = Sets.intersection(stored.kinds(), all.plan().kinds());
+        if (start < from) {
+            addExactly(new CountPlan(start, from - 1, 1, kinds), all);
+        }
+        if (to < end) {
+            addExactly(new CountPlan(to, end - 1, 1, kinds), all);
+        }
+    }
+
+    private void addExactly(CountPlan plan, CountTable all) throws InterruptedException {
+        SumStoredCounts query = new SumStoredCounts(plan);
+        queries.ask(
+                query,
+                sourcesIn(query.extent()),
+                (_, answer) -> {
+                    all.add(answer.countTable());
+                    session.hold(all.memoryBytes());
+                });
+    }
+
+    /** Returns the series of all routes in the steps that overlap a time range. */
+    SeriesList routes(TraceRange time, int stepSeconds) throws InterruptedException {
+        SeriesList routes = session.newSeriesList(stepSeconds);
+        long from = time.startSecond() / stepSeconds * stepSeconds;
+        long to = (time.endSecond() / stepSeconds + 1) * stepSeconds;
+        Consumer<RouteSeries> add =
+                series -> {
+                    routes.add(series.between(from, to));
+                    session.holdJoin(routes.memoryBytes());
+                };
+        List<SourceFragments> rest =
+                queries.readSums(
+                        SummedRows.routes(stepSeconds),
+                        sourcesIn(time),
+                        (sum, _) -> add.accept(sum));
+        ask(
+                rest,
+                new CountRoutes(SelectedTraces.ofAll(ALL_TIMES, KeyBloomFilter.NONE), stepSeconds),
+                new CountRoutes(SelectedTraces.ofAll(time, KeyBloomFilter.NONE), stepSeconds),
+                (_, answer) -> add.accept(answer.routes()));
+        session.keepJoin(routes.memoryBytes());
+        return routes;
+    }
+
+    /** Returns the errors of whole blocks, which are numbered as in the list. */
+    ErrorsByBlock errorsOf(List<SourceFragments> blocks) throws InterruptedException {
+        Map<BlockMeta, Integer> numbers = new IdentityHashMap<>();
+        for (int i = 0; i < blocks.size(); i++) {
+            numbers.put(blocks.get(i).source().block().orElseThrow(), i);
+        }
+        ErrorsByBlock errors = new ErrorsByBlock(blocks.size());
+        List<SourceFragments> rest =
+                queries.readSums(
+                        SummedRows.ERRORS,
+                        blocks,
+                        (sum, members) ->
+                                errors.add(
+                                        sum,
+                                        member -> numbers.getOrDefault(members.get(member), -1)));
+        queries.ask(
+                new SumStoredCounts(SummedRows.REQUEST_PLAN),
+                rest,
+                (block, answer) ->
+                        errors.add(
+                                numbers.get(block.source().block().orElseThrow()),
+                                answer.countTable()));
+        session.keep(errors.memoryBytes());
+        return errors;
+    }
+
+    private List<SourceFragments> sourcesIn(TraceRange time) throws InterruptedException {
+        return CountedRange.near(queries.sources(), time, 0);
+    }
+
+    /** Spans in memory are asked only for the wanted time, since they may have no rows yet. */
+    private void ask(
+            List<SourceFragments> sources,
+            RowsQuery ofBlocks,
+            RowsQuery ofOthers,
+            BiConsumer<SourceFragments, RowsResult> answers)
+            throws InterruptedException {
+        queries.ask(source -> CountedRange.isBlock(source) ? ofBlocks : ofOthers, sources, answers);
+    }
+}

@@ -1,0 +1,134 @@
+package io.tempo.querier.frontend;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A sample of the scans of a metrics query, for the hint {@code scan_traces}. The scans of stored
+ * blocks are drawn evenly over time, with at least one for each interval, and their series are
+ * scaled up to the traces of all scans in the interval. Recent data is scanned completely.
+ */
+final class ScanSample {
+    /** The most scans that are drawn, besides those for intervals that would have none. */
+    private static final int MAX_SCANS = 200;
+
+    private final TimeAxis axis;
+    private final List<PlannedJob> scans;
+    private final List<PlannedJob> stored;
+    private final Set<PlannedJob> drawn = Sets.newIdentityHashSet();
+
+    /** By interval, the traces of all scans of stored blocks, and of those that are drawn. */
+    private final double[] allTraces;
+
+    private final double[] drawnTraces;
+
+    private ScanSample(TimeAxis axis, List<PlannedJob> scans) {
+        this.axis = axis;
+        this.scans = scans;
+        stored = scans.stream().filter(scan -> scan.job().scope().isStored()).toList();
+        allTraces = new double[axis.intervals()];
+        drawnTraces = new double[axis.intervals()];
+        stored.forEach(scan -> addTraces(scan, allTraces));
+    }
+
+    /**
+     * Returns a sample of scans that are ordered by time; empty if they have at most {@code
+     * maxTraces} traces.
+     */
+    static Optional<ScanSample> of(List<PlannedJob> scans, TimeAxis axis, long maxTraces) {
+        ScanSample sample = new ScanSample(axis, scans);
+        double traces = Arrays.stream(sample.allTraces).sum();
+        if (traces <= maxTraces) {
+            return Optional.empty();
+        }
+        sample.draw((int) Math.clamp(sample.stored.size() * (maxTraces / traces), 1, MAX_SCANS));
+        return Optional.of(sample).filter(_ -> sample.drawn.size() < sample.stored.size());
+    }
+
+    private void draw(int size) {
+        List<PlannedJob> candidates = stored.stream().filter(scan -> !isRemainder(scan)).toList();
+        for (int i = 0; i < size && !candidates.isEmpty(); i++) {
+            add(candidates.get((int) ((2L * i + 1) * candidates.size() / (2L * size))));
+        }
+        for (List<PlannedJob> some : List.of(candidates, stored)) {
+            for (PlannedJob scan : some) {
+                int middle = intervalOf(scan.startNanos() / 2 + scan.endNanos() / 2);
+                if (drawnTraces[middle] < tracesIn(scan, middle) / 2) {
+                    add(scan);
+                }
+            }
+        }
+    }
+
+    private void add(PlannedJob scan) {
+        if (drawn.add(scan)) {
+            addTraces(scan, drawnTraces);
+        }
+    }
+
+    /** The size of the last row group of a block is unknown, so it represents others badly. */
+    private static boolean isRemainder(PlannedJob scan) {
+        return scan.job().scope() instanceof Scope.StoredBlock block
+                && block.fromRowGroup() > 0
+                && block.toRowGroup() >= block.meta().totalRecords();
+    }
+
+    private void addTraces(PlannedJob scan, double[] traces) {
+        for (int i = intervalOf(scan.startNanos()); i <= intervalOf(scan.endNanos()); i++) {
+            traces[i] += tracesIn(scan, i);
+        }
+    }
+
+    private int intervalOf(long nanos) {
+        return axis.interval(Math.clamp(nanos, axis.startNanos() + 1, axis.endNanos()));
+    }
+
+    private double tracesIn(PlannedJob scan, int interval) {
+        long from = Math.max(scan.startNanos(), axis.edgeNanos(interval - 1));
+        long to = Math.min(scan.endNanos(), axis.edgeNanos(interval));
+        return tracesOf(scan)
+                * Math.max(0, to - from + 1.0)
+                / (scan.endNanos() - scan.startNanos() + 1.0);
+    }
+
+    private static double tracesOf(PlannedJob scan) {
+        if (scan.job().scope() instanceof Scope.StoredBlock block) {
+            // The last row group is half full on average.
+            double groups = Math.max(1, block.meta().totalRecords()) - 0.5;
+            double own = Math.min(groups, block.toRowGroup()) - block.fromRowGroup();
+            return (double) block.meta().totalObjects() * Math.max(0, own) / groups;
+        }
+        return ((Scope.Places) scan.job().scope())
+                .blocks().stream().mapToDouble(BlockMeta::totalObjects).sum();
+    }
+
+    /** Returns the scans to run, in their order. */
+    List<PlannedJob> scans() {
+        return scans.stream()
+                .filter(scan -> !scan.job().scope().isStored() || drawn.contains(scan))
+                .toList();
+    }
+
+    /** Returns the factor for each interval of the series from stored blocks. */
+    double[] factors() {
+        double[] factors = new double[allTraces.length];
+        Arrays.setAll(
+                factors, i -> drawnTraces[i] == 0 ? 1 : Math.max(1, allTraces[i] / drawnTraces[i]));
+        return factors;
+    }
+
+    /** Returns the sentence that marks the result as an estimate. */
+    String warning() {
+        return "Values are estimated from %d of %d scans of blocks, without joining split traces. Rare series and short peaks may be missing: choose a shorter time to see all"
+                .formatted(drawn.size(), stored.size());
+    }
+}
