@@ -1,4 +1,4 @@
-import { unitOf } from '../../main/ui/api/metrics';
+import { unitOf, withHint } from '../../main/ui/api/metrics';
 import { amount } from '../../main/ui/parts/format';
 import { alsoWith, leavesSpansOpen } from '../../main/ui/query/spanFilters';
 import { equal, test } from './testing';
@@ -25,5 +25,17 @@ test('requests are counted unless the query says which spans it means', () => {
   equal(
     alsoWith('{ name = "a" } | rate()', 'kind = server || kind = client'),
     '{ name = "a" && (kind = server || kind = client) }',
+  );
+});
+
+test('a hint joins those that a query has', () => {
+  const hinted = {
+    '{ } | rate() by (name)': '{ } | rate() by (name) with (a=1)',
+    '{ } | rate() with(join=false) ': '{ } | rate() with(join=false, a=1) ',
+    '{ name = "with (" } | rate()': '{ name = "with (" } | rate() with (a=1)',
+  };
+  equal(
+    Object.keys(hinted).map((query) => withHint(query, 'a=1')),
+    Object.values(hinted),
   );
 });

@@ -178,8 +178,18 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         return fragments.stream().anyMatch(fragment -> extent.has(fragment.rows(), fragment.row()));
     }
 
-    /** Returns the key of the block, segment or partition that holds the topmost span. */
-    public Object topSource() {
+    /**
+     * Returns the key of the one source in which this trace counts if blocks are sampled: that with
+     * its first error, by which the blocks were chosen, or else that with its topmost span.
+     */
+    public Object countedSource() {
+        for (FragmentJoin.Fragment fragment :
+                errors().isEmpty() ? List.<FragmentJoin.Fragment>of() : fragments) {
+            if (fragment.rows().errors(fragment.row()).stream()
+                    .anyMatch(error -> error.spanId() == errors().getFirst().spanId())) {
+                return fragment.source().source();
+            }
+        }
         return fragments.getFirst().source().source();
     }
 

@@ -281,7 +281,7 @@ public final class Incidents {
             // The series of a sample of blocks have gaps, in which nothing can be detected.
             warnings.add(
                     "The time range has too many traces to find incidents that stand out only among"
-                        + " those of the query. Choose a shorter time to see all.");
+                            + " those of the query. Choose a shorter time to see all.");
             return;
         }
         filtered = population;

@@ -70,7 +70,7 @@ final class LinkEdges {
             if (!source.hasJobsLeft()) {
                 source.warn(
                         "The span links of some services were not followed. Choose a shorter time"
-                            + " to see all.");
+                                + " to see all.");
                 break;
             }
             String service = KeyValues.text(series.labels(), SERVICE);

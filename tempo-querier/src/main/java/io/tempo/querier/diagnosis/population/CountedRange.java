@@ -302,9 +302,9 @@ public final class CountedRange {
         return sampled == null ? 1 : weights.computeIfAbsent(source, sampled.sample::weightOf);
     }
 
-    /** Returns the factor for a split trace: that of the source with its topmost span. */
+    /** Returns the factor for a split trace, which counts in only one of its sources. */
     double weightOf(JoinedTrace trace) {
-        return weightOf(trace.topSource());
+        return sampled == null ? 1 : weightOf(trace.countedSource());
     }
 
     /**

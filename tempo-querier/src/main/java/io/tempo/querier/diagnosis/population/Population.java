@@ -293,7 +293,7 @@ public final class Population {
             if (range.weightOf(trace) == 0) {
                 continue;
             }
-            TraceCounts all = countsOf.apply(trace.topSource());
+            TraceCounts all = countsOf.apply(trace.countedSource());
             counters.computeIfAbsent(
                             all,
                             _ ->

@@ -1,6 +1,5 @@
 package io.tempo.core.index.rollup;
 
-
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.rollup.RollupRead.Use;
 import io.tempo.core.index.search.Condition;

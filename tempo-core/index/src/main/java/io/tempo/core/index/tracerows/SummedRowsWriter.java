@@ -23,6 +23,12 @@ final class SummedRowsWriter {
      */
     private static final double SHARE_OF_BLOCKS = 0.004;
 
+    /**
+     * The share for the finer route series. They are the largest, and only shorter ranges need
+     * them.
+     */
+    private static final double SHARE_OF_FINE_ROUTES = 0.0008;
+
     private static final long FREE_BYTES = 16 << 10;
 
     /** The heap for the sum of one page. With route series, the page then has about 2 MB. */
@@ -46,15 +52,22 @@ final class SummedRowsWriter {
     static void write(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
             throws IOException {
         List<Section> sections = new ArrayList<>();
-        sections.add(new Section(SummedRows.ERRORS, new ErrorSum(blocks.size()), out));
+        sections.add(
+                new Section(SummedRows.ERRORS, new ErrorSum(blocks.size()), SHARE_OF_BLOCKS, out));
         for (CountPlan plan : List.of(SummedRows.REQUEST_PLAN, SummedRows.SPAN_PLAN)) {
-            sections.add(new Section(SummedRows.counts(plan), new CountSum(plan), out));
+            sections.add(
+                    new Section(SummedRows.counts(plan), new CountSum(plan), SHARE_OF_BLOCKS, out));
         }
         for (int step : SummedRows.ROUTE_STEPS) {
-            sections.add(new Section(SummedRows.routes(step), new RouteSum(step), out));
+            double share =
+                    step == SummedRows.ROUTE_STEPS.getLast()
+                            ? SHARE_OF_BLOCKS
+                            : SHARE_OF_FINE_ROUTES;
+            sections.add(new Section(SummedRows.routes(step), new RouteSum(step), share, out));
         }
         long sumBytes = Math.min(MAX_SUM_BYTES, memoryBytes / sections.size());
         for (int member = 0; member < blocks.size(); member++) {
+            out.checkCancelled();
             IndexFile block = blocks.get(member);
             if (!RowsPart.isIn(block)) {
                 continue;
@@ -65,7 +78,7 @@ final class SummedRowsWriter {
                 section.sum.add(member, counts, routes);
                 section.members.set(member);
                 section.spareBytes +=
-                        SHARE_OF_BLOCKS * (double) block.members().getFirst().dataBytes();
+                        section.share * (double) block.members().getFirst().dataBytes();
                 if (!section.sum.fits(sumBytes)) {
                     section.endPage();
                 }
@@ -79,12 +92,14 @@ final class SummedRowsWriter {
     private static final class Section {
         final SummedRows<?> name;
         final Sum sum;
+        final double share;
         final IndexWriter out;
         final PageOutput directory = new PageOutput();
         final BitSet members = new BitSet();
         double spareBytes = FREE_BYTES;
 
-        Section(SummedRows<?> name, Sum sum, IndexWriter out) {
+        Section(SummedRows<?> name, Sum sum, double share, IndexWriter out) {
+            this.share = share;
             this.name = name;
             this.sum = sum;
             this.out = out;
