@@ -2,8 +2,8 @@ package io.tempo.querier.frontend;
 
 import com.google.common.collect.Sets;
 
-import io.tempo.core.block.BlockMeta;
 import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.BlockSize;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 
@@ -105,10 +105,10 @@ final class ScanSample {
             // The last row group is half full on average.
             double groups = Math.max(1, block.meta().totalRecords()) - 0.5;
             double own = Math.min(groups, block.toRowGroup()) - block.fromRowGroup();
-            return (double) block.meta().totalObjects() * Math.max(0, own) / groups;
+            return (double) BlockSize.inTraces(block.meta()) * Math.max(0, own) / groups;
         }
         return ((Scope.Places) scan.job().scope())
-                .blocks().stream().mapToDouble(BlockMeta::totalObjects).sum();
+                .blocks().stream().mapToDouble(BlockSize::inTraces).sum();
     }
 
     /** Returns the scans to run, in their order. */

@@ -18,6 +18,7 @@ import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.TraceRange;
 import io.tempo.querier.frontend.split.SharedJoins;
+import io.tempo.querier.job.BlockSize;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceFragments;
 
@@ -155,7 +156,7 @@ public final class CountedRange {
         double traces = traces(sources, extent, 0);
         // If the indexes leave few blocks of a long range, these are read completely.
         double few = (double) limit * sampleLimit.blocks() / SampleLimit.DEFAULT.blocks();
-        if (sampleLimit.isForced() || (isLong && traces > few)) {
+        if (sampleLimit.isForced() || (isLong && sizeOf(sources, extent) > few)) {
             TraceRange time =
                     new TraceRange(extent.startSecond(), extent.endSecond(), reach, 1, false);
             List<SourceFragments> candidates =
@@ -186,9 +187,22 @@ public final class CountedRange {
      * each would take too long.
      */
     static boolean isLong(List<SourceFragments> sources, TraceRange extent, long limit) {
-        return traces(sources, extent, 0) > limit
+        return sizeOf(sources, extent) > limit
                 && near(sources, extent, 0).stream().filter(CountedRange::isBlock).count()
                         > MAX_BLOCKS;
+    }
+
+    /** Returns the traces in a range, of which large ones count as several. */
+    private static double sizeOf(List<SourceFragments> sources, TraceRange extent) {
+        return sources.stream()
+                .mapToDouble(
+                        one ->
+                                shareIn(one, extent, 0)
+                                        * one.source()
+                                                .block()
+                                                .map(BlockSize::inTraces)
+                                                .orElse(tracesOf(one)))
+                .sum();
     }
 
     static boolean isBlock(SourceFragments source) {
