@@ -192,6 +192,21 @@ class LongRangeTest {
 
         assertThat(estimate.estimated()).isTrue();
         assertThat(estimate.counts()).isEqualTo(exact.counts());
+        assertThat(estimate.trend()).isEqualTo("new");
+        assertThat(group(kit.estimate(errors(GOLD)), "sold out").trend()).isEmpty();
+    }
+
+    @Test
+    void ofFewBlocksAllErrorsAreCounted() throws Exception {
+        Selection week = ALL.during(START + 3 * 86_400, START + 10 * 86_400);
+
+        assertThat(kit.estimate(requests(week)).estimated()).contains("requests");
+        assertThat(kit.estimate(errors(week)).groups())
+                .extracting(ErrorReport.Group::failed)
+                .isEqualTo(
+                        kit.count(errors(week)).groups().stream()
+                                .map(ErrorReport.Group::failed)
+                                .toList());
     }
 
     @Test

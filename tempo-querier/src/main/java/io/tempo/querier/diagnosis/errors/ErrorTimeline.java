@@ -44,6 +44,12 @@ final class ErrorTimeline {
     private final Map<Stratum, Tally> earlierErrors;
 
     /**
+     * The errors of all traces in the range, if the groups are from a sample of blocks; else null.
+     * An error that the first sampled blocks lack by chance would otherwise seem new.
+     */
+    private final Map<Stratum, Tally> errorsOfAll;
+
+    /**
      * The hashes of errors that had so many different messages before the range that the blocks'
      * counts do not keep them apart.
      */
@@ -60,12 +66,18 @@ final class ErrorTimeline {
         this.withTrends = withTrends;
         Selection before = population.selection().before(population.selection().seconds());
         CountPlan ofBefore = before.plan(before.seconds(), Kind.TRACE, Kind.ERROR);
-        CountPlan ofRange = population.plan().of(Kind.TRACE);
+        boolean isSampled =
+                population.range().isSampled() && !population.selection().isEverything();
+        CountPlan ofRange =
+                isSampled
+                        ? population.plan().of(Kind.TRACE, Kind.ERROR)
+                        : population.plan().of(Kind.TRACE);
         CountTable earlier =
                 withTrends ? population.session().sums(ofBefore) : new CountTable(ofBefore);
-        requests =
-                (withTrends ? population.session().sums(ofRange) : new CountTable(ofRange))
-                        .tracesBySteps();
+        CountTable inRange =
+                withTrends ? population.session().sums(ofRange) : new CountTable(ofRange);
+        requests = inRange.tracesBySteps();
+        errorsOfAll = isSampled ? inRange.of(Kind.ERROR) : null;
         earlierRequests = earlier.tracesBySteps()[0];
         earlierErrors = earlier.of(Kind.ERROR);
         for (Stratum error : earlierErrors.keySet()) {
@@ -93,8 +105,24 @@ final class ErrorTimeline {
             }
             earlier += known == null ? 0 : (double) known.count();
         }
-        double[] counts = group.tally().storedBySteps(requests.length);
-        return withTrends ? unlessOver(trend(counts, earlier), counts) : "";
+        double[] counts = countsOf(group);
+        return withTrends && Arrays.stream(counts).sum() > 0
+                ? unlessOver(trend(counts, earlier), counts)
+                : "";
+    }
+
+    private double[] countsOf(ErrorGroup group) {
+        if (errorsOfAll == null) {
+            return group.tally().storedBySteps(requests.length);
+        }
+        double[] counts = new double[requests.length];
+        for (ErrorKey key : group.members()) {
+            errorsOfAll
+                    .getOrDefault(Stratum.of(key), new Tally())
+                    .cells()
+                    .forEach((step, _, more) -> counts[(int) step] += (double) more);
+        }
+        return counts;
     }
 
     /**

@@ -414,14 +414,11 @@ public final class Incidents {
     }
 
     private SampleLimit limitOf(DetectedIncident detected, int neighbours) {
-        if (!isLong) {
-            return SampleLimit.COMPARED;
-        }
         SeriesKey cause = detected.fault().cause(detected.kind()).subject();
         return new SampleLimit(
-                BLOCKS_OF_LONG_RANGE,
-                neighbours,
-                true,
+                isLong ? BLOCKS_OF_LONG_RANGE : SampleLimit.COMPARED.blocks(),
+                isLong ? neighbours : SampleLimit.COMPARED.neighbours(),
+                isLong,
                 error ->
                         detected.kind().isError()
                                 && error.service().equals(cause.service())

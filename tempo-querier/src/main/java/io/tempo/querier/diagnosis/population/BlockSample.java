@@ -24,11 +24,12 @@ record BlockSample(
         Map<Object, List<SourceFragments>> represented,
         List<SourceFragments> neighbours) {
 
-    /** Returns the factor for the counts of a source; 0 for one that is not counted. */
+    /** Returns the factor for the counts of a source; 0 for one of the {@link #neighbours}. */
     double weightOf(Object source) {
+        // A job on several partitions may have been split, and its parts have other keys.
         List<SourceFragments> blocks = represented.getOrDefault(source, List.of());
         if (blocks.size() <= 1) {
-            return blocks.size();
+            return neighbours.stream().anyMatch(one -> one.key().equals(source)) ? 0 : 1;
         }
         return CountedRange.traces(blocks, extent, 0)
                 / CountedRange.traces(blocks.subList(0, 1), extent, 0);
@@ -36,8 +37,8 @@ record BlockSample(
 
     /** Returns how the counts of a counted source are scaled up, in the steps of a plan. */
     Expansion expansionOf(Object source, CountPlan plan) {
-        List<SourceFragments> blocks = represented.get(source);
-        if (blocks.size() == 1) {
+        List<SourceFragments> blocks = represented.getOrDefault(source, List.of());
+        if (blocks.size() <= 1) {
             return Expansion.NONE;
         }
         double own = CountedRange.traces(blocks.subList(0, 1), extent, 0);

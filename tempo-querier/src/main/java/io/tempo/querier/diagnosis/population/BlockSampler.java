@@ -109,6 +109,11 @@ final class BlockSampler {
                 .toList();
     }
 
+    /** Returns all sources within reach of the time range. */
+    List<SourceFragments> sources() {
+        return sources;
+    }
+
     private void scoreBlocks() {
         double[] traces = blocks.stream().mapToDouble(CountedRange::tracesOf).toArray();
         double all = Arrays.stream(traces).sum();

@@ -90,6 +90,12 @@ public final class CountedRange {
      */
     private static final int MAX_BLOCKS = 40;
 
+    /**
+     * Errors are cheaper to read, so they are counted in all blocks of a range with up to this
+     * many.
+     */
+    private static final int MAX_BLOCKS_OF_ERRORS = 80;
+
     private final DiagnosisSession session;
     private final List<SourceFragments> sources;
     private final TraceRange planned;
@@ -287,6 +293,9 @@ public final class CountedRange {
                         true);
         if (sampled == null) {
             return session.shared(new CountedRange(session, sources, extent));
+        }
+        if (!sampled.limit.isForced() && sampled.sampler.sources().size() <= MAX_BLOCKS_OF_ERRORS) {
+            return session.shared(new CountedRange(session, sampled.sampler.sources(), extent));
         }
         BlockSample sample = sampled.sampler.draw(sampled.limit.ofErrors(), true);
         return new CountedRange(

@@ -387,7 +387,7 @@ public final class Population {
                                         plan.of(Kind.ERROR),
                                         null)
                                 : this;
-                missingErrors = errorsOfAll.calibrateErrors();
+                missingErrors = errorsOfAll.range.isSampled() ? errorsOfAll.calibrateErrors() : 0;
             }
             return errorsOfAll;
         }
@@ -589,7 +589,9 @@ public final class Population {
                     "No sampled block has %s, which the list leaves out. Choose a shorter time to see all."
                             .formatted(Figures.count(missingErrors, "rare error")));
         }
-        if (counts != null && counts.errors.isCut()) {
+        TraceCounts withErrors =
+                counts != null || errorsOfAll == null ? counts : errorsOfAll.counts;
+        if (withErrors != null && withErrors.errors.isCut()) {
             warnings.add(
                     "There are thousands of different errors, so rare ones may be missing."
                             + " Choose a shorter time or one service to see more.");
@@ -606,7 +608,9 @@ public final class Population {
     }
 
     private String sampleWarning() {
-        BlockSample sample = (errorsOfAll == null ? range : errorsOfAll.range).sample();
+        BlockSample sample =
+                (errorsOfAll != null && errorsOfAll.range.isSampled() ? errorsOfAll.range : range)
+                        .sample();
         return "The time range has too many traces to read them all. Figures that are marked are"
                 + " estimated from %d of %d blocks, including those with bursts of errors%s."
                         .formatted(

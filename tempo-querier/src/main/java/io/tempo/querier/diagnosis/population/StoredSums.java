@@ -21,6 +21,7 @@ import io.tempo.querier.frontend.DiagnosisQueries;
 import io.tempo.querier.job.SourceFragments;
 
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -139,8 +140,10 @@ final class StoredSums {
     /** Returns the errors of whole blocks, which are numbered as in the list. */
     ErrorsByBlock errorsOf(List<SourceFragments> blocks) throws InterruptedException {
         Map<BlockMeta, Integer> numbers = new IdentityHashMap<>();
+        Map<Object, Integer> numbersByKey = new HashMap<>();
         for (int i = 0; i < blocks.size(); i++) {
             numbers.put(blocks.get(i).source().block().orElseThrow(), i);
+            numbersByKey.put(blocks.get(i).key(), i);
         }
         ErrorsByBlock errors = new ErrorsByBlock(blocks.size());
         List<SourceFragments> rest =
@@ -154,10 +157,7 @@ final class StoredSums {
         queries.ask(
                 new SumStoredCounts(SummedRows.REQUEST_PLAN),
                 rest,
-                (block, answer) ->
-                        errors.add(
-                                numbers.get(block.source().block().orElseThrow()),
-                                answer.countTable()));
+                (block, answer) -> errors.add(numbersByKey.get(block.key()), answer.countTable()));
         session.keep(errors.memoryBytes());
         return errors;
     }
