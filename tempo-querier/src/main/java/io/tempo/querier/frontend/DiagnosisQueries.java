@@ -119,7 +119,7 @@ public final class DiagnosisQueries {
         if (scopes.isEmpty()) {
             return;
         }
-        Map<RowsQuery, RowsTask> tasks = new IdentityHashMap<>();
+        IdentityHashMap<RowsQuery, RowsTask> tasks = new IdentityHashMap<>();
         List<PlannedJob> jobs = new ArrayList<>();
         for (SourceFragments one : scopes) {
             RowsTask task = tasks.computeIfAbsent(queries.apply(one), RowsTask::new);

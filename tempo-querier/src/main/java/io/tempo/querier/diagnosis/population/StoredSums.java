@@ -139,7 +139,7 @@ final class StoredSums {
 
     /** Returns the errors of whole blocks, which are numbered as in the list. */
     ErrorsByBlock errorsOf(List<SourceFragments> blocks) throws InterruptedException {
-        Map<BlockMeta, Integer> numbers = new IdentityHashMap<>();
+        IdentityHashMap<BlockMeta, Integer> numbers = new IdentityHashMap<>();
         Map<Object, Integer> numbersByKey = new HashMap<>();
         for (int i = 0; i < blocks.size(); i++) {
             numbers.put(blocks.get(i).source().block().orElseThrow(), i);
