@@ -75,7 +75,13 @@ public final class Changes {
      */
     public static Changes between(DiagnosisSession session, Selection current, Selection baseline)
             throws InterruptedException {
-        return between(session, current, baseline, SampleLimit.COMPARED);
+        // A short side that is read completely would take the jobs that the long side needs.
+        boolean isUneven = session.isLong(current) != session.isLong(baseline);
+        return between(
+                session,
+                current,
+                baseline,
+                isUneven ? SampleLimit.COMPARED.forced() : SampleLimit.COMPARED);
     }
 
     /** As the other {@code between}, with another limit on the blocks that each side reads. */

@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis.incident;
 import io.tempo.core.counts.Stratum;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SeriesKey;
+import io.tempo.core.index.tracerows.SeriesList;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
@@ -41,6 +42,9 @@ public final class Incidents {
      * The rest of its 500 is for the last of them, and for comparing the first with its baseline.
      */
     private static final int MAX_JOBS_OF_LONG_RANGE = 280;
+
+    /** Steps that are longer still would dilute an outage of five minutes too much. */
+    private static final int MAX_LENGTHENING = 3;
 
     /** In a long range, each incident is described from this many blocks of its time. */
     private static final int BLOCKS_OF_LONG_RANGE = 4;
@@ -149,16 +153,36 @@ public final class Incidents {
         this.selection = selection;
         int step = TimeGrid.stepFor(selection.seconds());
         isLong = step > RouteSeries.STEP_SECONDS && session.isLong(selection);
-        stepSeconds = isLong ? TimeGrid.summedStepFor(step) : step;
         rangeEnd =
                 Math.clamp(
                         session.now().getEpochSecond(),
                         selection.startSeconds(),
                         selection.endSeconds());
+        stepSeconds = isLong ? fittingStep(TimeGrid.summedStepFor(step)) : step;
         findInAllTraces();
         if (!selection.isEverything()) {
             findInFilteredTraces();
         }
+    }
+
+    /**
+     * Lengthens the step of a long range if its series would not fit into memory, judging by its
+     * last hour. Otherwise rare routes and errors would be merged, which also takes long.
+     */
+    private int fittingStep(int step) throws InterruptedException {
+        long probed = Math.ceilDiv(3_600, step);
+        long end = rangeEnd / step * step;
+        SeriesList probe =
+                session.routes(
+                        Selection.of("", Math.max(0, end - probed * step), Math.max(0, end - 1)),
+                        step);
+        double cells =
+                (double) probe.sum().cellCount()
+                        / (double) probed
+                        * ((double) selection.seconds() / step + STEPS_BEFORE);
+        int factor =
+                (int) Math.clamp(Math.ceil(cells / (double) probe.capacity()), 1, MAX_LENGTHENING);
+        return step * factor;
     }
 
     /**

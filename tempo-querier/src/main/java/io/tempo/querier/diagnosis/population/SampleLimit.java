@@ -20,6 +20,11 @@ public record SampleLimit(int blocks, int neighbours, boolean isForced, Predicat
     /** For each side of a comparison. */
     public static final SampleLimit COMPARED = new SampleLimit(8, 16, false, _ -> false);
 
+    /** Returns this limit for a range that is sampled however short it is. */
+    public SampleLimit forced() {
+        return new SampleLimit(blocks, neighbours, true, focus);
+    }
+
     /** Returns the limit for reading only the traces with errors, which is cheaper. */
     SampleLimit ofErrors() {
         return isForced ? this : new SampleLimit(blocks * 3 / 2, neighbours * 3 / 2, false, focus);

@@ -120,7 +120,13 @@ final class StoredSums {
         long to = (time.endSecond() / stepSeconds + 1) * stepSeconds;
         Consumer<RouteSeries> add =
                 series -> {
-                    routes.add(series.between(from, to));
+                    RouteSeries own = series.between(from, to);
+                    // Lengthening the steps of each term is much cheaper than of all together.
+                    routes.add(
+                            own.stepSeconds() == stepSeconds
+                                    ? own
+                                    : RouteSeries.sum(
+                                            List.of(own), stepSeconds, Integer.MAX_VALUE));
                     session.holdJoin(routes.memoryBytes());
                 };
         List<SourceFragments> rest =

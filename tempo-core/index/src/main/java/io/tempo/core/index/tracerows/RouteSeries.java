@@ -49,7 +49,7 @@ public final class RouteSeries implements Weighed {
     /** Durations below this never count as slow, so they all share the first bucket. */
     private static final double FIRST_BUCKET_MICROS = 8000;
 
-    private static final int KEY_BYTES = 400;
+    static final int KEY_BYTES = 400;
 
     private static final int SERIES = 0;
     private static final int STEP = 1;
@@ -94,6 +94,14 @@ public final class RouteSeries implements Weighed {
             }
             firstCells[series] = cell;
         }
+    }
+
+    private RouteSeries(
+            int stepSeconds, List<SeriesKey> keys, PackedColumns cells, int[] firstCells) {
+        this.stepSeconds = stepSeconds;
+        this.keys = keys;
+        this.cells = cells;
+        this.firstCells = firstCells;
     }
 
     /** Computes the series of all traces of a table. */
@@ -163,6 +171,11 @@ public final class RouteSeries implements Weighed {
             }
         }
         return new RouteSeries(stepSeconds, List.copyOf(keptKeys), kept.build());
+    }
+
+    /** Returns the same series with equal keys, which can be shared with other series. */
+    RouteSeries withKeys(List<SeriesKey> equalKeys) {
+        return new RouteSeries(stepSeconds, equalKeys, cells, firstCells);
     }
 
     /** Returns the length of a step in seconds. */

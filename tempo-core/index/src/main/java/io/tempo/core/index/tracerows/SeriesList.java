@@ -2,7 +2,9 @@ package io.tempo.core.index.tracerows;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Collects {@link RouteSeries}, and merges them into their sum whenever they take too much memory.
@@ -12,9 +14,13 @@ public final class SeriesList {
 
     private static final int CELL_BYTES = 13;
 
+    /** The references to a key that an earlier series has too. */
+    private static final int SHARED_KEY_BYTES = 40;
+
     private final int stepSeconds;
     private final int maxCells;
     private final List<RouteSeries> all = new ArrayList<>();
+    private final Map<SeriesKey, SeriesKey> keys = new HashMap<>();
     private long bytes;
 
     /**
@@ -33,11 +39,29 @@ public final class SeriesList {
 
     /** Adds series to the list. This list's step must be a multiple of theirs. */
     public void add(RouteSeries series) {
-        all.add(series);
-        bytes += series.memoryBytes();
-        if (bytes > 2L * CELL_BYTES * maxCells) {
+        keep(series);
+        if (bytes > (long) CELL_BYTES * capacity()) {
             sum();
         }
+    }
+
+    /** Blocks have mostly the same keys, which would take more memory than their cells. */
+    private void keep(RouteSeries series) {
+        int known = keys.size();
+        all.add(
+                series.withKeys(
+                        series.keys().stream()
+                                .map(key -> keys.computeIfAbsent(key, _ -> key))
+                                .toList()));
+        int shared = series.keys().size() - (keys.size() - known);
+        bytes += series.memoryBytes() - (long) (RouteSeries.KEY_BYTES - SHARED_KEY_BYTES) * shared;
+    }
+
+    /**
+     * Returns about how many cells this list holds before it adds them up and merges rare series.
+     */
+    public long capacity() {
+        return 2L * maxCells;
     }
 
     /**
@@ -55,8 +79,9 @@ public final class SeriesList {
                 || all.getFirst().cellCount() > maxCells) {
             RouteSeries sum = RouteSeries.sum(all, stepSeconds, maxCells);
             all.clear();
-            all.add(sum);
-            bytes = sum.memoryBytes();
+            keys.clear();
+            bytes = 0;
+            keep(sum);
         }
         return all.getFirst();
     }
