@@ -178,6 +178,21 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         return fragments.stream().anyMatch(fragment -> extent.has(fragment.rows(), fragment.row()));
     }
 
+    /**
+     * Returns the key of the one source in which this trace counts if blocks are sampled: that with
+     * its first error, by which the blocks were chosen, or else that with its topmost span.
+     */
+    public Object countedSource() {
+        for (FragmentJoin.Fragment fragment :
+                errors().isEmpty() ? List.<FragmentJoin.Fragment>of() : fragments) {
+            if (fragment.rows().errors(fragment.row()).stream()
+                    .anyMatch(error -> error.spanId() == errors().getFirst().spanId())) {
+                return fragment.source().source();
+            }
+        }
+        return fragments.getFirst().source().source();
+    }
+
     /** Returns the keys of the blocks, segments or partitions that hold spans of this trace. */
     public List<Object> sources() {
         return fragments.stream().map(fragment -> fragment.source().source()).distinct().toList();

@@ -14,6 +14,7 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -48,7 +49,7 @@ public final class RouteSeries implements Weighed {
     /** Durations below this never count as slow, so they all share the first bucket. */
     private static final double FIRST_BUCKET_MICROS = 8000;
 
-    private static final int KEY_BYTES = 400;
+    static final int KEY_BYTES = 400;
 
     private static final int SERIES = 0;
     private static final int STEP = 1;
@@ -95,6 +96,14 @@ public final class RouteSeries implements Weighed {
         }
     }
 
+    private RouteSeries(
+            int stepSeconds, List<SeriesKey> keys, PackedColumns cells, int[] firstCells) {
+        this.stepSeconds = stepSeconds;
+        this.keys = keys;
+        this.cells = cells;
+        this.firstCells = firstCells;
+    }
+
     /** Computes the series of all traces of a table. */
     public static RouteSeries of(TableRows rows) throws IOException {
         RouteCounter counter = new RouteCounter(rows.traces(), 1);
@@ -130,6 +139,43 @@ public final class RouteSeries implements Weighed {
         Builder sum = new Builder(stepSeconds);
         all.forEach(one -> sum.add(one, rare::replace, Integer.MAX_VALUE));
         return sum.build();
+    }
+
+    /**
+     * Returns the steps that begin from {@code fromSecond} to before {@code toSecond}, without the
+     * series that have no requests in them.
+     */
+    public RouteSeries between(long fromSecond, long toSecond) {
+        long from = Math.ceilDiv(fromSecond, stepSeconds);
+        long to = Math.ceilDiv(toSecond, stepSeconds);
+        IntPredicate isKept = cell -> cells.get(STEP, cell) >= from && cells.get(STEP, cell) < to;
+        if (IntStream.range(0, keys.size())
+                .allMatch(
+                        series ->
+                                firstCells[series] < firstCells[series + 1]
+                                        && isKept.test(firstCells[series])
+                                        && isKept.test(firstCells[series + 1] - 1))) {
+            return this;
+        }
+        List<SeriesKey> keptKeys = new ArrayList<>();
+        PackedColumns.Builder kept = new PackedColumns.Builder(COLUMNS);
+        for (int series = 0; series < keys.size(); series++) {
+            int before = kept.rows();
+            for (int cell = firstCells[series]; cell < firstCells[series + 1]; cell++) {
+                if (isKept.test(cell)) {
+                    kept.addRow(cells, cell).set(SERIES, keptKeys.size());
+                }
+            }
+            if (kept.rows() > before) {
+                keptKeys.add(keys.get(series));
+            }
+        }
+        return new RouteSeries(stepSeconds, List.copyOf(keptKeys), kept.build());
+    }
+
+    /** Returns the same series with equal keys, which can be shared with other series. */
+    RouteSeries withKeys(List<SeriesKey> equalKeys) {
+        return new RouteSeries(stepSeconds, equalKeys, cells, firstCells);
     }
 
     /** Returns the length of a step in seconds. */
@@ -233,7 +279,7 @@ public final class RouteSeries implements Weighed {
          * Adds other series under new keys. Stops and returns false once the sum exceeds {@code
          * maxCells}.
          */
-        private boolean add(RouteSeries other, UnaryOperator<SeriesKey> renaming, int maxCells) {
+        boolean add(RouteSeries other, UnaryOperator<SeriesKey> renaming, int maxCells) {
             for (int series = 0; series < other.keys.size() && fits(maxCells); series++) {
                 int own = numberOf(renaming.apply(other.keys.get(series)));
                 other.forEach(
