@@ -336,8 +336,9 @@ final class GroupedQueriesTest {
                         new SearchTask.Limits(START, END, 20, 3, 1 << 30));
         BlockList list = new BlockList(Clock.systemUTC());
         list.update(IndexKit.TENANT, metas, Set.of(), List.of(), Set.of());
+        IndexKit empty = new IndexKit();
         try (Sources sources =
-                new SourceOpener(new IndexKit().recent, list, Clock.systemUTC())
+                new SourceOpener(empty.recent, list, empty.store, Clock.systemUTC())
                         .open(IndexKit.TENANT)) {
             List<Scope.StoredBlock> jobs =
                     JobPlanner.plan(List.of(sources), task, 100 << 20, 8).stream()

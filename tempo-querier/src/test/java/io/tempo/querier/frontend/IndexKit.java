@@ -52,7 +52,7 @@ public final class IndexKit {
     final MemoryObjectStore objects = new MemoryObjectStore();
     final List<BlockMeta> live = new ArrayList<>();
 
-    private final BlockStore store = new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(0));
+    final BlockStore store = new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(0));
     final IndexStore indexes = new IndexStore(store, 1 << 24);
     private long ids;
 
