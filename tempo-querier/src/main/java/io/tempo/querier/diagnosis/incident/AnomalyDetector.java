@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Finds the times in which routes had far more errors or slow requests than in the hour before, and
@@ -89,13 +90,20 @@ final class AnomalyDetector {
     }
 
     static List<Anomaly> in(SeriesSet series) throws InterruptedException {
+        return in(series, Set.of());
+    }
+
+    /** Finds the anomalies, but looks for no slowdowns in the {@code skipped} series. */
+    static List<Anomaly> in(SeriesSet series, Set<SeriesKey> skipped) throws InterruptedException {
         AnomalyDetector anomalies = new AnomalyDetector(series);
         for (var group : series.ofAllRoutes().entrySet()) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
             if (group.getKey().kind().hasBuckets()) {
-                anomalies.addDelays(group.getKey(), group.getValue());
+                anomalies.addDelays(
+                        group.getKey(),
+                        group.getValue().stream().filter(key -> !skipped.contains(key)).toList());
             }
         }
         series.services().forEach(anomalies::addErrors);

@@ -236,7 +236,14 @@ public final class Incidents {
             long horizon = horizonAfter((long) after * stepSeconds);
             TimeGrid grid = gridUpTo(horizon);
             SeriesSet series = allSeries(grid);
-            List<Anomaly> anomalies = AnomalyDetector.in(series);
+            Set<SeriesKey> skipped = isLong ? SlowestSeries.beyondLimit(series) : Set.of();
+            if (!skipped.isEmpty()) {
+                warnings.add(
+                        "In this long time range, only the routes and dependencies with the longest"
+                            + " waits were searched for slowdowns. Choose a shorter time to see"
+                            + " all.");
+            }
+            List<Anomaly> anomalies = AnomalyDetector.in(series, skipped);
             int arrived = grid.stepOf(Math.min(horizon + 1, now - ARRIVAL_SECONDS));
             CallGraph graph = new CallGraph(series);
             anomalies.addAll(
