@@ -240,8 +240,8 @@ public final class Incidents {
             if (!skipped.isEmpty()) {
                 warnings.add(
                         "In this long time range, only the routes and dependencies with the longest"
-                            + " waits were searched for slowdowns. Choose a shorter time to see"
-                            + " all.");
+                                + " waits were searched for slowdowns. Choose a shorter time to see"
+                                + " all.");
             }
             List<Anomaly> anomalies = AnomalyDetector.in(series, skipped);
             int arrived = grid.stepOf(Math.min(horizon + 1, now - ARRIVAL_SECONDS));
