@@ -92,6 +92,9 @@ final class ChangePointSearch {
     private Signal.Limits latestLimits;
     private Baseline latestLevel;
 
+    /** Created on first use, since most series have no candidate period. */
+    private StepCounts stepCounts;
+
     /**
      * Consecutive time steps in which unusually many requests failed or were slow.
      *
@@ -322,25 +325,23 @@ final class ChangePointSearch {
         if (ratio * bad.stored() / bad.requests() < SIGNIFICANT) {
             return false;
         }
-        IntPredicate hasRequests = step -> limits.all(step, step + 1).stored() > 0;
-        IntPredicate isAlike =
-                step -> {
-                    double some = limits.bad(step, step + 1).requests();
-                    return some > 0
-                            && 2 * some * all
-                                    >= bad.requests() * limits.all(step, step + 1).requests();
-                };
+        if (stepCounts == null) {
+            stepCounts = new StepCounts(steps);
+        }
+        IntPredicate hasRequests = step -> stepCounts.hasRequests(limits, step);
+        IntPredicate isAlike = step -> stepCounts.resembles(limits, step, bad.requests(), all);
         // Consecutive steps with many failed or slow requests count as one burst, so that an
         // earlier incident does not hide this one.
-        double runs =
-                IntStream.range(usual.end() - TimeGrid.USUAL, usual.end())
-                        .filter(step -> isAlike.test(step) && !isAlike.test(step - 1))
-                        .count();
-        double expected =
-                runs
-                        / IntStream.range(usual.end() - TimeGrid.USUAL, usual.end())
-                                .filter(hasRequests)
-                                .count();
+        double runs = 0;
+        int withRequests = 0;
+        boolean wasAlike = isAlike.test(usual.end() - TimeGrid.USUAL - 1);
+        for (int step = usual.end() - TimeGrid.USUAL; step < usual.end(); step++) {
+            boolean isNowAlike = isAlike.test(step);
+            runs += isNowAlike && !wasAlike ? 1 : 0;
+            withRequests += hasRequests.test(step) ? 1 : 0;
+            wasAlike = isNowAlike;
+        }
+        double expected = runs / withRequests;
         double alike = IntStream.range(run.from, run.to).filter(isAlike).count();
         double tried = IntStream.range(run.from, run.to).filter(hasRequests).count();
         return runs < 3
