@@ -18,8 +18,8 @@ import java.util.concurrent.CountDownLatch;
  */
 final class WaitingRequests {
 
-    /** Longer than live traces take to become idle, and shorter than the receivers' timeouts. */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(15);
+    /** As long as a trace stays live by default, and as a large request may delay later ones. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
 
@@ -34,7 +34,7 @@ final class WaitingRequests {
     }
 
     /**
-     * Stores a request, and tries again for a few seconds after a temporary refusal.
+     * Stores a request, and tries again for half a minute after a temporary refusal.
      *
      * @param heldBytes the memory that the request holds meanwhile
      * @throws RequestException the last refusal, which has been counted
@@ -47,12 +47,9 @@ final class WaitingRequests {
                 try {
                     return push.attempt();
                 } catch (RequestException e) {
-                    boolean clearsInTime =
-                            e.retryAfter() != null
-                                    && e.retryAfter().compareTo(MAX_WAIT) <= 0
-                                    && deadline - System.nanoTime() > 0;
-                    reserved = reserved || (clearsInTime && reserve(tenant, heldBytes));
-                    if (!clearsInTime
+                    boolean mayWait = e.isTemporary() && deadline - System.nanoTime() > 0;
+                    reserved = reserved || (mayWait && reserve(tenant, heldBytes));
+                    if (!mayWait
                             || !reserved
                             || Uninterruptibles.awaitUninterruptibly(stopped, RETRY_INTERVAL)) {
                         throw push.refuse(e);

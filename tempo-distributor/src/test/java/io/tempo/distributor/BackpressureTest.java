@@ -102,6 +102,15 @@ final class BackpressureTest {
     }
 
     @Test
+    void aZipkinRequestWaitsForTheRateLimitAlthoughRetryInfoIsOff() {
+        receivers.limits = new IngestionLimits(200, 20, false, 2048, 1);
+
+        for (int request = 0; request < 3; request++) {
+            assertThat(zipkin("quiet").join().status().code()).isEqualTo(202);
+        }
+    }
+
+    @Test
     void aRequestLargerThanTheBurstPassesAndIsPaidOffAfterwards() {
         int bytes = Requests.of(1_000).getSerializedSize();
         receivers.limits = new IngestionLimits(bytes / 30, bytes / 10, true, 2048, 1);

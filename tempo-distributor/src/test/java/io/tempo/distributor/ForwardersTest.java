@@ -131,8 +131,8 @@ class ForwardersTest {
     void onlyATemporaryRefusalIsRetriedOnce(boolean temporary, int attempts) throws Exception {
         try (TestReceivers destination = destination()) {
             destination.sink.full = true;
-            destination.limits =
-                    new IngestionLimits(1 << 20, temporary ? 1 << 20 : 1, true, 2048, 1);
+            int bytes = temporary ? 1 << 20 : 1;
+            destination.limits = new IngestionLimits(bytes, bytes, true, 2048, 1);
             forward(destination, batch());
             assertThat(destination.count("tempo_receiver_refused_spans")).isEqualTo(2 * attempts);
             assertThat(count("tempo_distributor_forwarder_send_failures_total")).isOne();

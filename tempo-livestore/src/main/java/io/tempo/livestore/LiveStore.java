@@ -230,7 +230,7 @@ public final class LiveStore implements SpanSink, RecentData, AutoCloseable {
                         store -> new IndexStore(store, 0));
         completer = new SegmentCompleter(context, blocks, tasks, this::completed);
         Recovery started = new Recovery(context, blocks, tenants, finishedLogs, requestFiles);
-        started.begin(requests);
+        started.begin(backend.list(), requests);
         recovery = started;
         running = true;
         if (timers) {

@@ -1,6 +1,7 @@
 package io.tempo.livestore;
 
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.BlockList;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
@@ -47,9 +49,6 @@ final class Recovery {
     /** The blocks and segments of the earlier process. Unchanged after {@link #begin}. */
     private final Set<UUID> inherited = new HashSet<>();
 
-    /** The local blocks that were unfinished or damaged. */
-    private final Set<UUID> lostBlocks = new HashSet<>();
-
     private int replayedFiles;
     private long replayedSpans;
 
@@ -74,9 +73,10 @@ final class Recovery {
     /**
      * Brings back the blocks, and as many segments as there is memory for.
      *
+     * @param stored the blocks in object storage
      * @param requests is told of the requests that are stored
      */
-    synchronized void begin(RequestFiles.Listener requests) throws IOException {
+    synchronized void begin(BlockList stored, RequestFiles.Listener requests) throws IOException {
         Set<UUID> finished = restoreBlocks();
         inherited.addAll(finished);
         for (Replay.LogFile log : replay.files()) {
@@ -87,7 +87,7 @@ final class Recovery {
                 finishedLogs.awaitReplay(log.blockId());
             }
         }
-        restoreRequests(requests);
+        restoreRequests((tenant, block) -> finished.contains(block) || stored.blocks(tenant).exists(block), requests);
         replayWaiting(tenant -> {});
         unreadyReason().ifPresent(reason -> LOG.warn("Not ready: {}", reason));
         for (Replay.LogFile log : replay.files()) {
@@ -98,10 +98,10 @@ final class Recovery {
     }
 
     /** A log that is replayed may be damaged, so only its own records tell what it has. */
-    private void restoreRequests(RequestFiles.Listener requests) throws IOException {
-        waitingLogs.forEach(log -> lostBlocks.add(log.blockId()));
-        requestFiles.restore(lostBlocks::contains, requests);
-        lostBlocks.clear();
+    private void restoreRequests(BiPredicate<TenantId, UUID> exists, RequestFiles.Listener requests) throws IOException {
+        Set<UUID> replayed = new HashSet<>();
+        waitingLogs.forEach(log -> replayed.add(log.blockId()));
+        requestFiles.restore((tenant, block) -> !replayed.contains(block) && exists.test(tenant, block), requests);
         for (Replay.LogFile log : waitingLogs) {
             Replay.readRequests(log, requests);
         }
@@ -126,8 +126,6 @@ final class Recovery {
                             .toList()) {
                 if (restoreBlock(tenant, found, logged.contains(found.blockId()))) {
                     finished.add(found.blockId());
-                } else if (found.state() != LocalBlocks.State.LET_GO) {
-                    lostBlocks.add(found.blockId());
                 }
             }
             if (++done % TENANTS_PER_LOG_LINE == 0) {

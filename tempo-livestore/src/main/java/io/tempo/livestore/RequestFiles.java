@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -96,9 +97,10 @@ final class RequestFiles {
     /**
      * Reads the files of an earlier process.
      *
-     * @param isLost tells the blocks that may lack spans of their segments; their files are deleted
+     * @param isIntact tells the blocks that have all spans of their segments; the files of other
+     *     blocks are deleted
      */
-    void restore(Predicate<UUID> isLost, Listener listener) throws IOException {
+    void restore(BiPredicate<TenantId, UUID> isIntact, Listener listener) throws IOException {
         if (!Files.isDirectory(folder)) {
             return;
         }
@@ -115,7 +117,7 @@ final class RequestFiles {
                     continue;
                 }
                 TenantId tenant = new TenantId(name[1]);
-                if (isLost.test(UUID.fromString(name[0]))) {
+                if (!isIntact.test(tenant, UUID.fromString(name[0]))) {
                     Files.delete(path);
                 } else {
                     files.put(path, new Written(tenant, clock.instant()));

@@ -26,7 +26,8 @@ class HeadSizeTest {
 
     private Segment begin() {
         SpanColumnsBuilder columns = new SpanColumnsBuilder(size.takeRoom(memory));
-        return new Segment(UUID.randomUUID(), Instant.EPOCH, null, columns);
+        UUID id = UUID.randomUUID();
+        return new Segment(id, Instant.EPOCH, new SegmentLog.Sealed(id), columns);
     }
 
     private void fill(Segment head) throws OtlpException {

@@ -174,6 +174,22 @@ class RetriesAfterCrashProperties {
     }
 
     @Example
+    void theRequestsOfADeletedBlockAreStoredAgain() throws Exception {
+        kit.objects.failWhen(
+                (_, _) -> {
+                    throw new IOException("the bucket is down");
+                });
+        sendNew(new Random(1));
+        completeBlock();
+        kit.abandon();
+        kit.objects.heal();
+        FileTrees.delete(kit.settings.walPath().resolve("blocks"));
+        startProcess();
+
+        LiveStoreKit.assertEachOnce(retryAll(), allSpans());
+    }
+
+    @Example
     void requestsAreForgottenAfterFiveMinutesAndByARedaction() throws Exception {
         Path folder = kit.settings.walPath().resolve(RequestFiles.FOLDER);
         sendNew(new Random(1));

@@ -111,6 +111,11 @@ public final class RequestException extends Exception {
         return retryAfter;
     }
 
+    /** Whether the same request may pass later, also if no {@link #retryAfter} is given. */
+    public boolean isTemporary() {
+        return !tooLarge && (code == Status.Code.UNAVAILABLE || code == Status.Code.RESOURCE_EXHAUSTED);
+    }
+
     /** The HTTP status that OTLP gives a code. */
     public int httpStatus() {
         if (tooLarge) {

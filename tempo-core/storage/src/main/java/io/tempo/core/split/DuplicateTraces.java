@@ -20,11 +20,14 @@ import java.util.function.BooleanSupplier;
  * @param hasOthers whether other traces of the block may have some duplicate spans
  */
 public record DuplicateTraces(TraceIds traces, boolean hasOthers) {
+    /** The id of a shared trace in one block, and its counts of spans. */
+    private static final int FRAGMENT_BYTES = 24;
 
     /**
      * Compares the blocks. Reads all their trace ids, and the traces that they share.
      *
-     * @param maxTraceBytes heap bytes that one trace may take; a larger one is not a duplicate
+     * @param maxTraceBytes heap bytes that one trace may take, and the shared ids too. A larger
+     *     trace is not a duplicate, and further ids count as {@link #hasOthers}
      * @throws InterruptedIOException if the thread is interrupted
      * @throws IOException if a block cannot be read
      */
@@ -35,7 +38,8 @@ public record DuplicateTraces(TraceIds traces, boolean hasOthers) {
         BooleanSupplier interrupted = Thread.currentThread()::isInterrupted;
         try {
             SplitFinder.Found found =
-                    SplitFinder.find(sources, 1, Long.MAX_VALUE, ReadGate.OPEN, interrupted);
+                    SplitFinder.find(
+                            sources, 1, maxTraceBytes / FRAGMENT_BYTES, ReadGate.OPEN, interrupted);
             if (!found.failures().isEmpty()) {
                 Exception first = found.failures().getFirst();
                 throw new IOException(
@@ -48,15 +52,17 @@ public record DuplicateTraces(TraceIds traces, boolean hasOthers) {
                     shared,
                     counter.count(all.subList(0, 1)),
                     counter.count(all.subList(1, all.size())),
-                    counter.count(all));
+                    counter.count(all),
+                    found.isCut());
         } catch (CancellationException e) {
             throw new InterruptedIOException(e.getMessage());
         }
     }
 
-    private static DuplicateTraces of(TraceIds shared, int[] own, int[] original, int[] joined) {
+    private static DuplicateTraces of(
+            TraceIds shared, int[] own, int[] original, int[] joined, boolean isCut) {
         TraceIds.Builder duplicates = new TraceIds.Builder();
-        boolean hasOthers = false;
+        boolean hasOthers = isCut;
         for (int i = 0; i < shared.size(); i++) {
             if (joined[i] > 0 && joined[i] == original[i]) {
                 duplicates.add(shared.get(i));

@@ -65,7 +65,7 @@ final class LookBack implements AutoCloseable {
     /**
      * Polls once; returns the result if it is complete.
      *
-     * @throws RetriableException if the partition does not answer now; the next call goes on
+     * @throws RetriableException if the partition does not answer now
      */
     Optional<RepeatedRecords> step() {
         try {

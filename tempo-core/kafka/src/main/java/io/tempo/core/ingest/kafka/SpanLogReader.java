@@ -353,20 +353,25 @@ public final class SpanLogReader implements AutoCloseable {
         if (!lookBacks.containsKey(partition) && lookBacks.size() >= MAX_LOOK_BACKS) {
             return Optional.empty();
         }
-        Optional<RepeatedRecords> result =
-                lookBacks
-                        .computeIfAbsent(
-                                partition,
-                                _ ->
-                                        new LookBack(
-                                                times,
-                                                partition.topicPartition(),
-                                                first,
-                                                notBefore,
-                                                clock))
-                        .step();
-        result.ifPresent(_ -> endLookBack(partition));
-        return result;
+        LookBack lookBack =
+                lookBacks.computeIfAbsent(
+                        partition,
+                        _ ->
+                                new LookBack(
+                                        times,
+                                        partition.topicPartition(),
+                                        first,
+                                        notBefore,
+                                        clock));
+        try {
+            Optional<RepeatedRecords> result = lookBack.step();
+            result.ifPresent(_ -> endLookBack(partition));
+            return result;
+        } catch (RetriableException e) {
+            // A partition without a leader must not keep the others waiting.
+            endLookBack(partition);
+            throw e;
+        }
     }
 
     private void endLookBack(LogPartition partition) {
