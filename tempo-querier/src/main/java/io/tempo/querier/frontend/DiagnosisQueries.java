@@ -11,6 +11,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.index.file.Weighed;
 import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.tracerows.ErrorsByBlock;
 import io.tempo.core.index.tracerows.SummedRows;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -19,6 +20,7 @@ import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResult;
+import io.tempo.querier.diagnosis.count.SumStoredCounts;
 import io.tempo.querier.frontend.index.SummedRowsReader;
 import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.frontend.split.SharedJoins;
@@ -34,6 +36,7 @@ import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -173,6 +176,33 @@ public final class DiagnosisQueries {
                 .toList();
     }
 
+    /**
+     * Returns the errors of whole blocks, which are numbered as in the list. Only blocks that are
+     * in no day file take a job.
+     */
+    public ErrorsByBlock errorsOf(List<SourceFragments> blocks) throws InterruptedException {
+        Map<BlockMeta, Integer> numbers = new IdentityHashMap<>();
+        Map<Object, Integer> numbersByKey = new HashMap<>();
+        for (int i = 0; i < blocks.size(); i++) {
+            numbers.put(blocks.get(i).source().block().orElseThrow(), i);
+            numbersByKey.put(blocks.get(i).key(), i);
+        }
+        ErrorsByBlock errors = new ErrorsByBlock(blocks.size());
+        List<SourceFragments> rest =
+                readSums(
+                        SummedRows.ERRORS,
+                        blocks,
+                        (sum, members) ->
+                                errors.add(
+                                        sum,
+                                        member -> numbers.getOrDefault(members.get(member), -1)));
+        ask(
+                new SumStoredCounts(SummedRows.REQUEST_PLAN),
+                rest,
+                (block, answer) -> errors.add(numbersByKey.get(block.key()), answer.countTable()));
+        return errors;
+    }
+
     /** Returns how many jobs have had a result so far, including cached ones. */
     public int jobs() {
         return session.mergedJobs();
@@ -212,7 +242,7 @@ public final class DiagnosisQueries {
     /** The series of some traces, each joined from its fragments. */
     public MetricsAnswer metrics(SeriesTask task, Collection<Located> traces)
             throws InterruptedException {
-        return new SeriesMerger(session, task, 0).answer(jobsOn(task, traces));
+        return new SeriesMerger(session, this, task, 0).answer(jobsOn(task, traces));
     }
 
     /**
@@ -249,7 +279,7 @@ public final class DiagnosisQueries {
 
     /** The series of a metrics query. */
     public MetricsAnswer metrics(SeriesTask task) throws InterruptedException {
-        return new SeriesMerger(session, task, 0).answer(PartialAnswers.unwanted());
+        return new SeriesMerger(session, this, task, 0).answer(PartialAnswers.unwanted());
     }
 
     /** The traces that match, in the order of the search. */

@@ -99,7 +99,7 @@ public final class QueryFrontend {
             int maxSeries,
             PartialAnswers<MetricsAnswer> partial)
             throws InterruptedException {
-        return answer(query, session -> new SeriesMerger(session, task, maxSeries).answer(partial));
+        return answer(query, session -> new SeriesMerger(session, new DiagnosisQueries(session, traces, joins), task, maxSeries).answer(partial));
     }
 
     /**
@@ -109,18 +109,18 @@ public final class QueryFrontend {
      */
     public record TagAnswer<C>(C found, QueryWork work) {}
 
-    /** Keys of attributes. */
+    /** Keys of attributes. They are partial if too many blocks would have to be scanned. */
     public TagAnswer<TagNames> tagNames(
             QueryContext query, TagNamesTask task, PartialAnswers<TagAnswer<TagNames>> partial)
             throws InterruptedException {
-        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), ScanBudget.UNLIMITED, partial));
+        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), ScanBudget.OF_TAGS, partial));
     }
 
     /** Values of a tag. They are partial if too many blocks would have to be scanned. */
     public TagAnswer<TagValues> tagValues(
             QueryContext query, TagValuesTask task, PartialAnswers<TagAnswer<TagValues>> partial)
             throws InterruptedException {
-        return tagValues(query, task, ScanBudget.OF_TAG_VALUES, partial);
+        return tagValues(query, task, ScanBudget.OF_TAGS, partial);
     }
 
     TagAnswer<TagValues> tagValues(

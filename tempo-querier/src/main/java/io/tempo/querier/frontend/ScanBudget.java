@@ -14,10 +14,8 @@ import java.util.List;
  */
 record ScanBudget(long maxBytes) {
 
-    static final ScanBudget UNLIMITED = new ScanBudget(Long.MAX_VALUE);
-
     /** About 90 minutes at 80,000 spans a second, and fewer than 200 jobs of the default size. */
-    static final ScanBudget OF_TAG_VALUES = new ScanBudget(16L << 30);
+    static final ScanBudget OF_TAGS = new ScanBudget(16L << 30);
 
     /** All jobs if they fit. Otherwise the first and others at even distances, in their order. */
     List<PlannedJob> choose(List<PlannedJob> jobs) {

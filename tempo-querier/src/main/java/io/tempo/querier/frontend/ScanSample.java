@@ -1,28 +1,43 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Sets;
 
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.tracerows.ErrorBursts;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.BlockSize;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceFragments;
 
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 
 /**
  * A sample of the scans of a metrics query, for the hint {@code scan_traces}. The scans of stored
  * blocks are drawn evenly over time, with at least one for each interval, and their series are
- * scaled up to the traces of all scans in the interval. Recent data is scanned completely.
+ * scaled up to the traces of all scans in the interval. Recent data is scanned completely, and so
+ * are the blocks with the largest bursts of errors.
  */
 final class ScanSample {
     /** The most scans that are drawn, besides those for intervals that would have none. */
     private static final int MAX_SCANS = 200;
 
+    /** The most scans of blocks with bursts of errors. */
+    private static final int MAX_BURST_SCANS = 100;
+
     private final TimeAxis axis;
     private final List<PlannedJob> scans;
+
+    /** The blocks that are read completely, and so neither represent others nor are represented. */
+    private final Set<UUID> bursts;
+
     private final List<PlannedJob> stored;
     private final Set<PlannedJob> drawn = Sets.newIdentityHashSet();
 
@@ -31,10 +46,11 @@ final class ScanSample {
 
     private final double[] drawnTraces;
 
-    private ScanSample(TimeAxis axis, List<PlannedJob> scans) {
+    private ScanSample(TimeAxis axis, List<PlannedJob> scans, Set<UUID> bursts) {
         this.axis = axis;
         this.scans = scans;
-        stored = scans.stream().filter(scan -> scan.job().scope().isStored()).toList();
+        this.bursts = bursts;
+        stored = scans.stream().filter(this::isScaled).toList();
         allTraces = new double[axis.intervals()];
         drawnTraces = new double[axis.intervals()];
         stored.forEach(scan -> addTraces(scan, allTraces));
@@ -44,14 +60,70 @@ final class ScanSample {
      * Returns a sample of scans that are ordered by time; empty if they have at most {@code
      * maxTraces} traces.
      */
-    static Optional<ScanSample> of(List<PlannedJob> scans, TimeAxis axis, long maxTraces) {
-        ScanSample sample = new ScanSample(axis, scans);
-        double traces = Arrays.stream(sample.allTraces).sum();
-        if (traces <= maxTraces) {
+    static Optional<ScanSample> of(
+            List<PlannedJob> scans, TimeAxis axis, long maxTraces, DiagnosisQueries diagnosis)
+            throws InterruptedException {
+        if (new ScanSample(axis, scans, Set.of()).traces() <= maxTraces) {
             return Optional.empty();
         }
+        ScanSample sample =
+                new ScanSample(axis, scans, burstsAmong(scans, maxTraces / 2, diagnosis));
+        double traces = sample.traces();
         sample.draw((int) Math.clamp(sample.stored.size() * (maxTraces / traces), 1, MAX_SCANS));
         return Optional.of(sample).filter(_ -> sample.drawn.size() < sample.stored.size());
+    }
+
+    private double traces() {
+        return Arrays.stream(allTraces).sum();
+    }
+
+    /** Returns the blocks with the worst bursts of errors, until they have so many traces. */
+    private static Set<UUID> burstsAmong(
+            List<PlannedJob> scans, long maxTraces, DiagnosisQueries diagnosis)
+            throws InterruptedException {
+        ListMultimap<UUID, PlannedJob> byBlock = ArrayListMultimap.create();
+        scans.forEach(scan -> blocksOf(scan).forEach(block -> byBlock.put(block.blockId(), scan)));
+        List<SourceFragments> sources =
+                diagnosis.sources().stream()
+                        .filter(
+                                one ->
+                                        one.stored()
+                                                .map(BlockMeta::blockId)
+                                                .filter(byBlock::containsKey)
+                                                .isPresent())
+                        .toList();
+        List<BlockMeta> blocks = sources.stream().flatMap(one -> one.stored().stream()).toList();
+        ErrorBursts bursts =
+                new ErrorBursts(
+                        diagnosis.errorsOf(sources),
+                        blocks.stream().mapToDouble(BlockMeta::totalObjects).toArray());
+        Set<UUID> chosen = new HashSet<>();
+        long traces = 0;
+        int jobs = 0;
+        for (int number : bursts.worstFirst()) {
+            BlockMeta block = blocks.get(number);
+            jobs += byBlock.get(block.blockId()).size();
+            if (traces >= maxTraces || jobs > MAX_BURST_SCANS) {
+                break;
+            }
+            traces += BlockSize.inTraces(block);
+            chosen.add(block.blockId());
+        }
+        return chosen;
+    }
+
+    private static List<BlockMeta> blocksOf(PlannedJob scan) {
+        return switch (scan.job().scope()) {
+            case Scope.StoredBlock block -> List.of(block.meta());
+            case Scope.Places places -> places.blocks();
+            default -> List.of();
+        };
+    }
+
+    /** Returns whether the series of a scan are to be multiplied by the {@link #factors}. */
+    boolean isScaled(PlannedJob scan) {
+        return scan.job().scope().isStored()
+                && blocksOf(scan).stream().map(BlockMeta::blockId).noneMatch(bursts::contains);
     }
 
     private void draw(int size) {
@@ -113,9 +185,7 @@ final class ScanSample {
 
     /** Returns the scans to run, in their order. */
     List<PlannedJob> scans() {
-        return scans.stream()
-                .filter(scan -> !scan.job().scope().isStored() || drawn.contains(scan))
-                .toList();
+        return scans.stream().filter(scan -> !isScaled(scan) || drawn.contains(scan)).toList();
     }
 
     /** Returns the factor for each interval of the series from stored blocks. */

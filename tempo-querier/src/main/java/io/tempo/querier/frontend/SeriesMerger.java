@@ -30,14 +30,16 @@ final class SeriesMerger implements Merger {
     private static final int FIRST_JOBS = 32;
 
     private final QuerySession session;
+    private final DiagnosisQueries diagnosis;
     private final int maxSeries;
     private SeriesTask task;
     private PartialSeries all;
     private Optional<ScanSample> sample = Optional.empty();
 
     /** The answer has at most {@code maxSeries} series; 0 for no limit. */
-    SeriesMerger(QuerySession session, SeriesTask task, int maxSeries) {
+    SeriesMerger(QuerySession session, DiagnosisQueries diagnosis, SeriesTask task, int maxSeries) {
         this.session = session;
+        this.diagnosis = diagnosis;
         this.task = task;
         this.maxSeries = maxSeries;
         this.all = task.plan().empty(session::hold);
@@ -60,8 +62,11 @@ final class SeriesMerger implements Merger {
         boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
         ToIntFunction<QueryRun> complete =
                 run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
-        TimeAxis axis = task.plan().request().axis();
-        sample = task.scanLimit().flatMap(traces -> ScanSample.of(scans, axis, traces));
+        if (task.scanLimit().isPresent()) {
+            sample =
+                    ScanSample.of(
+                            scans, task.plan().request().axis(), task.scanLimit().get(), diagnosis);
+        }
         List<PlannedJob> jobs = scans;
         if (sample.isPresent()) {
             jobs = sample.get().scans();
@@ -134,7 +139,7 @@ final class SeriesMerger implements Merger {
     @Override
     public void merge(PlannedJob job, JobResult result) {
         PartialSeries series = task.answerOf(result).series();
-        if (sample.isPresent() && job.job().scope().isStored()) {
+        if (sample.isPresent() && sample.get().isScaled(job)) {
             series.scale(sample.get().factors());
         }
         all.add(series);

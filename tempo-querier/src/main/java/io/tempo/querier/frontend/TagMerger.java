@@ -88,7 +88,7 @@ abstract class TagMerger<C> implements Merger {
         if (chosen.size() < jobs.size() && !isFull()) {
             session.leftOut(
                     jobs.size() - chosen.size(),
-                    "the values are from a sample of the time range (%d of %d jobs): use a shorter range to get all"
+                    "the tags are from a sample of the time range (%d of %d jobs): use a shorter range to get all"
                             .formatted(chosen.size(), jobs.size()));
         }
         return soFar.get();

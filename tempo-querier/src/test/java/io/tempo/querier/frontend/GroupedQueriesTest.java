@@ -154,7 +154,7 @@ final class GroupedQueriesTest {
                         .trace(),
                 search(server, scanned("{ span.pod = \"pod-9-7\" }", usesIndex), START, END),
                 server.frontend.tagNames(FrontendKit.query(), names, unwanted()).found().names(),
-                values(server, "resource.service.name", 0, usesIndex, ScanBudget.UNLIMITED)
+                values(server, "resource.service.name", 0, usesIndex, ScanBudget.OF_TAGS)
                         .found()
                         .sorted());
     }
@@ -266,7 +266,7 @@ final class GroupedQueriesTest {
         }
         kit.indexInGroups(GROUP, ROOMY);
         try (IndexKit.Server server = kit.server()) {
-            assertThat(values(server, "span.pod", 0, true, ScanBudget.UNLIMITED).found().sorted())
+            assertThat(values(server, "span.pod", 0, true, ScanBudget.OF_TAGS).found().sorted())
                     .hasSize(12 * 900);
             assertThat(search(server, "{ span.pod =~ \"node-.*\" }", START - DAY, END)).isEmpty();
             assertThat(server.reads.take()).noneMatch(key -> key.endsWith(BlockStore.DATA));

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -196,6 +197,45 @@ class LongRangeTest {
         assertThat(group(kit.estimate(errors(GOLD)), "sold out").trend()).isEmpty();
     }
 
+    private static void assertSampledChartHasTheOutage(LongRangeKit blocks) throws Exception {
+        TimeAxis days = ALL.during(START, END).axis(86_400);
+        String query = "{ span.plan = `gold` } | count_over_time() by (status)";
+        MetricsAnswer exact = blocks.count(session -> session.metrics(query, days));
+        MetricsAnswer sampled =
+                blocks.count(session -> session.metrics(query + " with (scan_traces=1500)", days));
+
+        assertThat(sampled.warnings()).singleElement().asString().contains("estimated from");
+        int day = days.interval(OUTAGE * 1_000_000_000);
+        assertThat(errorsIn(sampled, day)).isCloseTo(errorsIn(exact, day), withinPercentage(25));
+    }
+
+    private static double errorsIn(MetricsAnswer chart, int interval) {
+        return chart.series().stream()
+                .filter(series -> series.labels().toString().contains("error"))
+                .mapToDouble(series -> series.values()[interval])
+                .sum();
+    }
+
+    @Test
+    void smallerDayFilesStandInForOneWithAnExpiredBlock() throws Exception {
+        LongRangeKit own = new LongRangeKit(56, 2_000);
+        Selection day = ALL.during(START + 8 * 3_600, START + 23 * 3_600);
+        own.index.live.removeFirst();
+        own.index.indexes.writeDayFile(
+                IndexKit.TENANT,
+                LocalDate.ofEpochDay(START / 86_400),
+                own.index.live.subList(0, 2),
+                1 << 24,
+                () -> false);
+        own.index.publish();
+
+        own.estimate(session -> session.routes(day, 600));
+
+        assertThat(own.jobs)
+                .as("only for the block that neither file answers for")
+                .hasValueLessThanOrEqualTo(1);
+    }
+
     @Test
     void ofFewBlocksAllErrorsAreCounted() throws Exception {
         Selection week = ALL.during(START + 3 * 86_400, START + 10 * 86_400);
@@ -287,6 +327,7 @@ class LongRangeTest {
         assertThat(group(large.estimate(errors(ALL)), "books differ").failed()).isEqualTo(1);
         assertThat(group(large.estimate(errors(GOLD)), "connection refused").failed())
                 .isCloseTo(OUTAGE_REQUESTS / 2, withinPercentage(60));
+        assertSampledChartHasTheOutage(large);
 
         for (String function :
                 List.of(

@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis.population;
 import com.google.common.hash.Hashing;
 
 import io.tempo.core.counts.Stratum;
+import io.tempo.core.index.tracerows.ErrorBursts;
 import io.tempo.core.index.tracerows.ErrorsByBlock;
 import io.tempo.querier.diagnosis.count.TraceRange;
 import io.tempo.querier.job.SourceFragments;
@@ -36,12 +37,6 @@ import java.util.stream.IntStream;
  * <p>The same blocks give the same sample, so the requests of a page agree. Not thread-safe.
  */
 final class BlockSampler {
-    /** A block is in a burst if it has this many times the expected traces with an error. */
-    private static final double BURST_FACTOR = 3;
-
-    /** It also needs this Poisson log-likelihood ratio, which chance gives to one in millions. */
-    private static final double BURST_SCORE = 15;
-
     /** Bursts of one error are separate if they are further apart than this. */
     private static final long BURST_GAP_NANOS = 600_000_000_000L;
 
@@ -57,10 +52,7 @@ final class BlockSampler {
     /** The errors, the most frequent first. */
     private final List<Stratum> errorsByCount;
 
-    /** For each block of a burst, its error; null for other blocks. */
-    private final Stratum[] burstErrors;
-
-    private final double[] scores;
+    private final ErrorBursts scored;
 
     /**
      * @param rank 0 for the largest burst of its error, 1 for the next
@@ -74,7 +66,7 @@ final class BlockSampler {
      * @param candidates those in the range that may match the filter
      */
     BlockSampler(
-            StoredSums sums,
+            DiagnosisSession session,
             TraceRange extent,
             List<SourceFragments> sources,
             List<SourceFragments> candidates)
@@ -86,17 +78,12 @@ final class BlockSampler {
                 blocks.stream()
                         .mapToDouble(block -> CountedRange.traces(List.of(block), extent, 0))
                         .toArray();
-        errors = sums.errorsOf(blocks);
-        errorsByCount =
-                errors.errors().stream()
-                        .sorted(
-                                Comparator.comparingLong((Stratum error) -> -errors.totalOf(error))
-                                        .thenComparingLong(Stratum::error)
-                                        .thenComparingLong(Stratum::message))
-                        .toList();
-        burstErrors = new Stratum[blocks.size()];
-        scores = new double[blocks.size()];
-        scoreBlocks();
+        errors = session.queries().errorsOf(blocks);
+        session.keep(errors.memoryBytes());
+        errorsByCount = errors.mostFrequentFirst();
+        scored =
+                new ErrorBursts(
+                        errors, blocks.stream().mapToDouble(CountedRange::tracesOf).toArray());
     }
 
     private static List<SourceFragments> byTime(List<SourceFragments> sources) {
@@ -112,27 +99,6 @@ final class BlockSampler {
     /** Returns all sources within reach of the time range. */
     List<SourceFragments> sources() {
         return sources;
-    }
-
-    private void scoreBlocks() {
-        double[] traces = blocks.stream().mapToDouble(CountedRange::tracesOf).toArray();
-        double all = Arrays.stream(traces).sum();
-        for (Stratum error : errorsByCount) {
-            double[] counts = errors.tracesWith(error);
-            double rate = (double) errors.totalOf(error) / all;
-            for (int block = 0; block < counts.length; block++) {
-                double expected = rate * Math.max(1, traces[block]);
-                if (counts[block] >= BURST_FACTOR * expected) {
-                    double score =
-                            counts[block] * Math.log(counts[block] / expected)
-                                    - (counts[block] - expected);
-                    if (score >= Math.max(BURST_SCORE, scores[block])) {
-                        scores[block] = score;
-                        burstErrors[block] = error;
-                    }
-                }
-            }
-        }
     }
 
     /**
@@ -221,11 +187,12 @@ final class BlockSampler {
     private List<Burst> burstsAmong(int[] representatives) {
         Map<Stratum, List<List<Integer>>> runs = new LinkedHashMap<>();
         for (int block = 0; block < blocks.size(); block++) {
-            if (burstErrors[block] == null || representatives[block] >= 0) {
+            if (scored.errorOf(block).isEmpty() || representatives[block] >= 0) {
                 continue;
             }
             List<List<Integer>> own =
-                    runs.computeIfAbsent(burstErrors[block], _ -> new ArrayList<>());
+                    runs.computeIfAbsent(
+                            scored.errorOf(block).orElseThrow(), _ -> new ArrayList<>());
             if (own.isEmpty()
                     || blocks.get(block).times().min()
                                     - blocks.get(own.getLast().getLast()).times().max()
@@ -247,7 +214,7 @@ final class BlockSampler {
     }
 
     private double scoreOf(List<Integer> run) {
-        return run.stream().mapToDouble(block -> scores[block]).sum();
+        return run.stream().mapToDouble(scored::scoreOf).sum();
     }
 
     /** Returns the block whose error rate is closest to that of its whole burst. */
@@ -281,7 +248,8 @@ final class BlockSampler {
             int drawn =
                     Collections.min(
                             run,
-                            Comparator.comparing((Integer block) -> burstErrors[block] != null)
+                            Comparator.comparing(
+                                            (Integer block) -> scored.errorOf(block).isPresent())
                                     .thenComparingDouble(this::drawOrderOf));
             run.forEach(block -> representatives[block] = drawn);
         }

@@ -170,8 +170,7 @@ public final class CountedRange {
                             .filter(source -> tracesOf(source) > 0)
                             .filter(mayMatch)
                             .toList();
-            BlockSampler sampler =
-                    new BlockSampler(session.storedSums(), time, sources, candidates);
+            BlockSampler sampler = new BlockSampler(session, time, sources, candidates);
             BlockSample sample = sampler.draw(sampleLimit, false);
             return new CountedRange(
                     session,

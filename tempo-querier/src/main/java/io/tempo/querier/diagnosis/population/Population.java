@@ -612,7 +612,7 @@ public final class Population {
                 (errorsOfAll != null && errorsOfAll.range.isSampled() ? errorsOfAll.range : range)
                         .sample();
         return "The time range has too many traces to read them all. Figures that are marked are"
-                + " estimated from %d of %d blocks, including those with bursts of errors%s."
+                + " estimated from %d of %d blocks, in part if they are large, including those with bursts of errors%s."
                         .formatted(
                                 sample.counted().size(),
                                 sample.representedCount(),

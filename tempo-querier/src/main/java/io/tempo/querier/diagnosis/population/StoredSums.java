@@ -2,11 +2,9 @@ package io.tempo.querier.diagnosis.population;
 
 import com.google.common.collect.Sets;
 
-import io.tempo.core.block.BlockMeta;
 import io.tempo.core.counts.CountPlan;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.counts.Stratum.Kind;
-import io.tempo.core.index.tracerows.ErrorsByBlock;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SeriesList;
 import io.tempo.core.index.tracerows.SummedRows;
@@ -21,10 +19,7 @@ import io.tempo.querier.frontend.DiagnosisQueries;
 import io.tempo.querier.job.SourceFragments;
 
 import java.util.Collections;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -141,31 +136,6 @@ final class StoredSums {
                 (_, answer) -> add.accept(answer.routes()));
         session.keepJoin(routes.memoryBytes());
         return routes;
-    }
-
-    /** Returns the errors of whole blocks, which are numbered as in the list. */
-    ErrorsByBlock errorsOf(List<SourceFragments> blocks) throws InterruptedException {
-        IdentityHashMap<BlockMeta, Integer> numbers = new IdentityHashMap<>();
-        Map<Object, Integer> numbersByKey = new HashMap<>();
-        for (int i = 0; i < blocks.size(); i++) {
-            numbers.put(blocks.get(i).source().block().orElseThrow(), i);
-            numbersByKey.put(blocks.get(i).key(), i);
-        }
-        ErrorsByBlock errors = new ErrorsByBlock(blocks.size());
-        List<SourceFragments> rest =
-                queries.readSums(
-                        SummedRows.ERRORS,
-                        blocks,
-                        (sum, members) ->
-                                errors.add(
-                                        sum,
-                                        member -> numbers.getOrDefault(members.get(member), -1)));
-        queries.ask(
-                new SumStoredCounts(SummedRows.REQUEST_PLAN),
-                rest,
-                (block, answer) -> errors.add(numbersByKey.get(block.key()), answer.countTable()));
-        session.keep(errors.memoryBytes());
-        return errors;
     }
 
     private List<SourceFragments> sourcesIn(TraceRange time) throws InterruptedException {

@@ -15,14 +15,15 @@ import io.tempo.core.model.TenantId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 
 /**
  * Reads the {@link SummedRows} of day files for the diagnosis. A sum is used only if all its blocks
@@ -98,13 +99,12 @@ public final class SummedRowsReader {
     private List<IndexEntry> dayFilesOf(List<BlockMeta> blocks) throws InterruptedException {
         IndexCatalog catalog =
                 reads.each(List.of(tenant), indexes::catalog).getFirst().orElse(IndexCatalog.EMPTY);
-        Map<String, IndexEntry> files = new TreeMap<>();
-        for (BlockMeta block : blocks) {
-            catalog.fileOf(block.blockId())
-                    .filter(IndexEntry::isDayFile)
-                    .ifPresent(file -> files.put(file.key(), file));
-        }
-        return List.copyOf(files.values());
+        Set<UUID> ids = blocks.stream().map(BlockMeta::blockId).collect(Collectors.toSet());
+        // Not only the largest file of each block: its sums are useless once a member has expired.
+        return catalog.dayFiles().stream()
+                .filter(file -> file.blocks().stream().anyMatch(ids::contains))
+                .sorted(Comparator.comparingInt(file -> -file.blocks().size()))
+                .toList();
     }
 
     private List<Page> livePages(SummedRows<?> section, IndexFile file) throws IOException {

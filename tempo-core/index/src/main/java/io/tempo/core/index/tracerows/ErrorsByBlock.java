@@ -7,6 +7,8 @@ import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
 
@@ -50,17 +52,24 @@ public final class ErrorsByBlock implements Weighed {
         }
     }
 
-    /** Returns the errors that any block has. */
-    public Set<Stratum> errors() {
-        return counts.tallies().keySet();
+    /**
+     * Returns the errors that any block has, in an order that depends only on their counts and ids.
+     */
+    public List<Stratum> mostFrequentFirst() {
+        return counts.tallies().keySet().stream()
+                .sorted(
+                        Comparator.comparingLong((Stratum error) -> -totalOf(error))
+                                .thenComparingLong(Stratum::error)
+                                .thenComparingLong(Stratum::message))
+                .toList();
     }
 
-    /** Returns the traces with one of the {@link #errors} in all blocks together. */
+    /** Returns the traces with one of these errors in all blocks together. */
     public long totalOf(Stratum error) {
         return counts.tallies().get(error).count();
     }
 
-    /** Returns the traces with one of the {@link #errors} in each block. */
+    /** Returns the traces with one of these errors in each block. */
     public double[] tracesWith(Stratum error) {
         return counts.tallies().get(error).bySteps((int) counts.plan().steps());
     }
