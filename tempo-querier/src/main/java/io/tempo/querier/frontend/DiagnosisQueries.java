@@ -181,7 +181,7 @@ public final class DiagnosisQueries {
      * in no day file take a job.
      */
     public ErrorsByBlock errorsOf(List<SourceFragments> blocks) throws InterruptedException {
-        Map<BlockMeta, Integer> numbers = new IdentityHashMap<>();
+        IdentityHashMap<BlockMeta, Integer> numbers = new IdentityHashMap<>();
         Map<Object, Integer> numbersByKey = new HashMap<>();
         for (int i = 0; i < blocks.size(); i++) {
             numbers.put(blocks.get(i).source().block().orElseThrow(), i);
