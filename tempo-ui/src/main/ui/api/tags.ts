@@ -1,16 +1,4 @@
 import type { Range } from '../state/range';
-import { currentView } from '../state/url';
-import { askJson } from './client';
-import { containing } from './values';
-
-interface TagNames {
-  scopes?: { name: string; tags?: string[] }[];
-}
-
-interface TagValues {
-  tagValues?: { type: string; value: string }[];
-  metrics?: { totalJobs?: number; completedJobs?: number };
-}
 
 /** Values of a field in TraceQL syntax. */
 export interface FieldValues {
@@ -20,68 +8,20 @@ export interface FieldValues {
 }
 
 export const NO_VALUES: FieldValues = { values: [], isPartial: false };
-export const PARTIAL_VALUES = 'From a sample of this time range; there may be more.';
 
-const MOST_VALUES = 200;
-const SCOPES = ['resource', 'span', 'event', 'link', 'instrumentation'];
-const remembered = new Map<string, { until: number; answer: Promise<unknown> }>();
+/** Suggestions are optional, so a failure to load their code is no error. */
+const requests = () => import('./tagRequests').catch(() => undefined);
 
 /** Field names in TraceQL syntax, from spans that match the query typed so far. */
-export function fieldNames(query: string, range: Range): Promise<string[]> {
-  return remember(`names ${query} ${minutes(range)}`, [], () => askFieldNames(query, range));
-}
-
-/** Like {@link fieldNames}, but without the cache, and a failure is thrown. */
-async function askFieldNames(query: string, range: Range): Promise<string[]> {
-  const { scopes } = await askJson<TagNames>('api/v2/search/tags', { q: query, ...range });
-  return (scopes ?? []).flatMap(({ name, tags }) =>
-    (tags ?? []).map((tag) => (SCOPES.includes(name) ? fieldName(name, tag) : tag)),
-  );
+export async function fieldNames(query: string, range: Range): Promise<string[]> {
+  return (await requests())?.loadFieldNames(query, range) ?? [];
 }
 
 /** Values of a field, from matching spans. If there are too many, only those that contain the typed text. */
 export async function fieldValues(field: string, query: string, range: Range, typed = ''): Promise<FieldValues> {
-  const found = await valuesOf(field, query, range);
-  const { values } = found;
-  if (values.length < MOST_VALUES || !typed || !values[0]!.startsWith('"')) {
-    return found;
-  }
-  const having = `${field} =~ ${containing(typed)}`;
-  return valuesOf(field, query ? query.replace(/\}$/, `&& ${having} }`) : `{ ${having} }`, range);
-}
-
-function valuesOf(field: string, query: string, range: Range): Promise<FieldValues> {
-  return remember(`values ${field} ${query} ${minutes(range)}`, NO_VALUES, async () => {
-    const path = `api/v2/search/tag/${encodeURIComponent(field)}/values`;
-    const { tagValues, metrics } = await askJson<TagValues>(path, { q: query, limit: MOST_VALUES, ...range });
-    return {
-      values: (tagValues ?? []).map(({ type, value }) => (type === 'string' ? JSON.stringify(value) : value)).sort(),
-      isPartial: (metrics?.completedJobs ?? 0) < (metrics?.totalJobs ?? 0),
-    };
-  });
+  return (await requests())?.loadFieldValues(field, query, range, typed) ?? NO_VALUES;
 }
 
 export function fieldName(scope: string, name: string): string {
   return `${scope}.${/^[\w.\-/]+$/.test(name) ? name : JSON.stringify(name)}`;
-}
-
-function minutes(range: Range): string {
-  return `${Math.round(range.start / 60)}-${Math.round(range.end / 60)}`;
-}
-
-function remember<T>(request: string, none: T, load: () => Promise<T>): Promise<T> {
-  const key = `${currentView().tenant} ${request}`;
-  const now = Date.now();
-  for (const [old, { until }] of remembered) {
-    if (until < now) {
-      remembered.delete(old);
-    }
-  }
-  const known = remembered.get(key);
-  if (known) {
-    return known.answer as Promise<T>;
-  }
-  const answer = load().catch(() => none); // suggestions are optional: typing works without them
-  remembered.set(key, { until: now + 30_000, answer });
-  return answer;
 }

@@ -1,6 +1,6 @@
 import { useId, useState } from 'preact/hooks';
 
-import { fieldNames, fieldValues, NO_VALUES, PARTIAL_VALUES } from '../api/tags';
+import { fieldNames, fieldValues, NO_VALUES } from '../api/tags';
 import { focusFirst } from '../parts/Parts';
 import type { Range } from '../state/range';
 import { conditionsOf, FAILED, FULL_SERVICE, OPERATION, queryOf, TRACE_FAILED, type Condition } from './conditions';
@@ -109,11 +109,7 @@ function ValueField({ label, field, others, range, onSet }: ValueProps) {
 }
 
 function PartialValues() {
-  return (
-    <small class="quiet" title={PARTIAL_VALUES}>
-      partial list
-    </small>
-  );
+  return <small class="quiet">partial list</small>;
 }
 
 function NewCondition({

@@ -1,4 +1,4 @@
-import { fieldNames, fieldValues, NO_VALUES, PARTIAL_VALUES, type FieldValues } from '../api/tags';
+import { fieldNames, fieldValues, NO_VALUES, type FieldValues } from '../api/tags';
 import type { Range } from '../state/range';
 import { recentQueries } from '../state/recent';
 import { placeAt, type Place, type Wanted } from './place';
@@ -22,6 +22,7 @@ export interface Completion {
   options: Suggestion[];
 }
 
+const PARTIAL_VALUES = 'From a sample of this time range; there may be more.';
 const MOST = 60;
 
 const KNOWN: Partial<Record<Wanted, Suggestion[]>> = {
