@@ -18,8 +18,8 @@ import java.util.concurrent.CountDownLatch;
  */
 final class WaitingRequests {
 
-    /** As long as a trace stays live by default, and as a large request may delay later ones. */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(30);
+    /** Longer than live traces take to become idle, and shorter than the receivers' timeouts. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(25);
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
 
@@ -34,7 +34,7 @@ final class WaitingRequests {
     }
 
     /**
-     * Stores a request, and tries again for half a minute after a temporary refusal.
+     * Stores a request, and tries again for 25 seconds after a temporary refusal.
      *
      * @param heldBytes the memory that the request holds meanwhile
      * @throws RequestException the last refusal, which has been counted
