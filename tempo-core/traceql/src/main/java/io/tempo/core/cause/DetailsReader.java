@@ -172,9 +172,18 @@ public final class DetailsReader {
                     (Services.nameIn(texts.service(awaited)) + " " + texts.operation(awaited))
                             .strip());
         }
+        if (hint == DetailsHint.ERRORS) {
+            own.withoutLog().ifPresent(alone -> error.setWithoutLog(keyFields(alone, error)));
+        }
         return error.setServiceName(service(own.span()))
                 .setUncertain(cause.isUncertain(span))
                 .build();
+    }
+
+    /** The fields that an {@link ErrorKey} needs of a span's own error. */
+    private static TraceCause.Builder keyFields(SpanError alone, TraceCause.Builder logged) {
+        boolean waits = alone.isTimeout() || alone.isUnansweredCall() || alone.isHangUp();
+        return alone.toProto(true).clearFilter().setWaitingFor(waits ? logged.getWaitingFor() : "");
     }
 
     private static String unless(String sent, String name) {

@@ -46,8 +46,11 @@ public record ErrorKey(
      * without its span id and its times.
      */
     static TraceCause.Builder masked(TraceCause error) {
-        return error.toBuilder()
-                .setMessage(
+        TraceCause.Builder masked = error.toBuilder();
+        if (error.hasWithoutLog()) {
+            masked.setWithoutLog(masked(error.getWithoutLog()));
+        }
+        return masked.setMessage(
                         error.getMessageField().isEmpty()
                                 ? ""
                                 : Masks.ofMessage(error.getMessage()))
@@ -71,6 +74,14 @@ public record ErrorKey(
                 error.getCode(),
                 Dependencies.atAnyAddress(error.getPeer()),
                 error.getWaitingFor().isEmpty() ? error.getMessage() : "");
+    }
+
+    /**
+     * As {@link #ofMasked}, but without what a log record adds. Incidents use this key, since a
+     * record may reach the block of its span only with a later compaction.
+     */
+    public static ErrorKey ofSpanAlone(TraceCause error) {
+        return ofMasked(error.hasWithoutLog() ? error.getWithoutLog() : error);
     }
 
     public ErrorKey withOtherMessages() {

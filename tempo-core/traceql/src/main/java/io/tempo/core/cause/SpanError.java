@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -104,6 +105,17 @@ final class SpanError {
             error.readRest();
         }
         return error;
+    }
+
+    /** The error of the same span without log records; empty unless one explains its failure. */
+    Optional<SpanError> withoutLog() {
+        if (!isLogged || !tree.hasFailed(span)) {
+            return Optional.empty();
+        }
+        SpanError error = new SpanError(tree, texts, span);
+        error.readException(span);
+        error.readRest();
+        return Optional.of(error);
     }
 
     private void readRest() {

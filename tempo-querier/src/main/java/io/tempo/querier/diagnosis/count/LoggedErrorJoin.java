@@ -39,7 +39,10 @@ final class LoggedErrorJoin {
             if (error.span().hasError()
                     && (isInner || SpanRows.shortId(error.spanId()) == spanId)) {
                 if (!error.type().fields().getMessageField().startsWith("event")) {
-                    errors.set(i, withException(error, error.type().fields(), logged));
+                    TraceCause own = error.type().fields();
+                    TraceCause fields =
+                            own.toBuilder().setWithoutLog(own.toBuilder().clearChain()).build();
+                    errors.set(i, withException(error, fields, logged));
                 }
                 return true;
             }

@@ -237,7 +237,8 @@ final class ErrorGroup {
                                                 root.getKey().name(),
                                                 rounded(root.getValue())))
                         .toList(),
-                tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
+                tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList(),
+                (tally.fields().hasWithoutLog() ? ErrorKey.ofSpanAlone(tally.fields()) : key).id());
     }
 
     /**

@@ -283,7 +283,10 @@ final class IncidentDescriber {
                     ErrorGroups.groupsOf(population).stream()
                             .filter(group -> !group.noise())
                             .toList();
-            groupIds = errorGroups.stream().map(ErrorReport.Group::id).collect(Collectors.toSet());
+            groupIds =
+                    errorGroups.stream()
+                            .map(ErrorReport.Group::idWithoutLog)
+                            .collect(Collectors.toSet());
         }
         return errorGroups;
     }
@@ -324,7 +327,7 @@ final class IncidentDescriber {
      */
     private boolean isOf(ErrorReport.Group group, SeriesKey subject) {
         if (groupIds.contains(subject.error())) {
-            return group.id().equals(subject.error());
+            return group.idWithoutLog().equals(subject.error());
         }
         return Services.isShownAs(subject.service(), group.service())
                 && (subject.error().isEmpty()

@@ -10,6 +10,7 @@ import io.tempo.core.cause.Verdict;
 import io.tempo.core.index.tracerows.SeriesKey.Kind;
 import io.tempo.core.names.Dependencies;
 import io.tempo.core.search.TraceOrder;
+import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.ArrayList;
@@ -377,10 +378,14 @@ public final class RouteWalk {
         Set<List<Object>> seen = new HashSet<>();
         for (ErrorRow error : traces.errors(row)) {
             Integer span = byId.get(SpanRows.shortId(error.spanId()));
-            ErrorKey group = error.type().key();
+            TraceCause fields = error.type().fields();
+            ErrorKey group =
+                    fields.hasWithoutLog() ? ErrorKey.ofSpanAlone(fields) : error.type().key();
+            boolean isOnlyLogged = !fields.getLoggedFilter().isEmpty() && !fields.hasWithoutLog();
             boolean fails = traces.outcome(row) == Outcome.FAILED;
             // In a failed request, count only the cause, since the other errors mostly repeat it.
             if (span == null
+                    || isOnlyLogged
                     || (fails && !error.has(Verdict.Trait.CAUSE))
                     || group.equals(ErrorKey.WITHOUT_ROUTE)
                     || !seen.add(List.of(entries[span], group))) {
