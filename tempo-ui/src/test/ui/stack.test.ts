@@ -147,6 +147,33 @@ test('other and huge texts are not parsed', () => {
   }
 });
 
+test('the members of a group of exceptions come before the group', () => {
+  const group = `  + Exception Group Traceback (most recent call last):
+  |   File "/venv/site-packages/anyio/tasks.py", line 7, in run
+  | ExceptionGroup: unhandled errors (1 sub-exception)
+  +-+---------------- 1 ----------------
+    | Traceback (most recent call last):
+    |   File "/app/prices.py", line 3, in check
+    | ValueError: the price is negative
+    +------------------------------------
+`;
+  equal(shown(group), [
+    'ValueError: the price is negative',
+    '> File "/app/prices.py", line 3, in check',
+    'ExceptionGroup: unhandled errors (1 sub-exception)',
+    '  File "/venv/site-packages/anyio/tasks.py", line 7, in run',
+  ]);
+});
+
+test('the frames of PHP frameworks are folded', () => {
+  const frames = '\n\tat Illuminate.Database.Connection.run(Connection.php:8)'.repeat(15);
+  equal(shown(`PDOException: no such column${frames}\n\tat App.Orders.save(Orders.php:31)`), [
+    'PDOException: no such column',
+    '[15 frames in Illuminate]',
+    '> at App.Orders.save(Orders.php:31)',
+  ]);
+});
+
 test('of a deep recursion only the top is unfolded', () => {
   const lines = shown(`java.lang.StackOverflowError${'\n\tat shop.Tree.walk(Tree.java:7)'.repeat(1024)}`)!;
   equal([lines.length, lines.at(-1)], [15, '[1,011 more]']);

@@ -17,6 +17,10 @@ const JAVA = namespaces(`
   org.apache org.aspectj org.codehaus org.eclipse org.elasticsearch org.glassfish org.h2 org.hibernate org.jboss
   org.jdbi org.jetbrains org.jooq org.junit org.mariadb org.mybatis org.postgresql org.quartz org.redisson org.slf4j
   org.springframework org.sqlite org.thymeleaf org.wildfly org.xnio`);
+// OpenTelemetry for PHP writes its frames as Java does.
+const PHP = namespaces(`
+  Aws Cake CodeIgniter Composer Doctrine Drupal GuzzleHttp Illuminate Laminas Laravel League Livewire Magento Monolog
+  OpenTelemetry PDO PDOStatement Predis Psr Slim Spatie Symfony Twig yii`);
 const DOTNET = namespaces(`
   System Microsoft Amazon AutoMapper Azure Castle Confluent Dapper FluentValidation Google Grpc Hangfire MassTransit
   MediatR MongoDB MySql MySqlConnector Newtonsoft NLog Npgsql OpenTelemetry Oracle Polly Quartz RabbitMQ Serilog
@@ -29,6 +33,9 @@ const LIBRARIES: Record<Language, (frame: string) => string | undefined> = {
   java(frame) {
     // A class loader and a module may precede the class: app//shop.Cart, java.base/java.lang.Thread.
     const method = frame.replace(/^\s*at (?:[\w.@-]*\/){0,2}/, '');
+    if (/\.php(?::\d+)?\)/.test(frame)) {
+      return PHP.exec(frame.replace(/^\s*at /, ''))?.[1];
+    }
     return /\(<generated>\)|\$Proxy\d/.test(frame) ? 'generated code' : JAVA.exec(method)?.[1];
   },
   node: (frame) =>

@@ -27,12 +27,20 @@ const OMITTED = /^\s*(?:\.\.\. \d+ (?:more|common frames omitted|lines matching)
 const CAUSED_BY = /^(?:[Cc]aused by| *\[cause\]): /;
 const TRACEBACK = 'Traceback (most recent call last):';
 const PYTHON_CHAIN = /^(?:The above exception was the direct cause|During handling of the above exception)/;
+const PYTHON_GROUP = /^ +\+ Exception Group Traceback/;
+const GROUP_BORDER = /^ +\+-[-+]/;
 const INNER_EXCEPTION = /^\s*--- End of inner exception stack trace ---/;
 
 /** The exceptions of a stack trace, the innermost cause first; undefined for text in no known format. */
 export function parseStackTrace(text: string): Thrown[] | undefined {
   const lines = text.length <= MOST.characters ? text.split(/\r?\n/) : [];
-  const language = lines.length <= MOST.lines ? languageOf(lines) : undefined;
+  if (lines.length > MOST.lines) {
+    return undefined;
+  }
+  if (lines.some((line) => PYTHON_GROUP.test(line))) {
+    return pythonGroup(lines);
+  }
+  const language = languageOf(lines);
   switch (language) {
     case undefined:
       return undefined;
@@ -92,7 +100,10 @@ function exceptionOf(language: Language, lines: string[]): Thrown {
 
 /** Python prints the cause first, but each exception from its outermost call down to its message. */
 function pythonException(lines: string[]): Thrown {
-  const isSeparator = (line: string) => line === TRACEBACK || PYTHON_CHAIN.test(line);
+  const isSeparator = (line: string) =>
+    (line.endsWith(TRACEBACK) && (line === TRACEBACK || /^[ +]*Exception Group/.test(line))) ||
+    PYTHON_CHAIN.test(line) ||
+    GROUP_BORDER.test(line);
   const entries = entriesOf(
     'python',
     lines.filter((line) => !isSeparator(line)),
@@ -102,6 +113,21 @@ function pythonException(lines: string[]): Thrown {
   const end = entries.findIndex(({ kind }) => kind === 'text');
   const after = entries.splice(end < 0 ? entries.length : end).flatMap(({ text }) => text.split('\n'));
   return { heading: [...before, ...after], entries: entries.reverse(), separators: lines.filter(isSeparator) };
+}
+
+/** Python draws a group of exceptions in a box, with its members below it and further indented. */
+function pythonGroup(lines: string[]): Thrown[] {
+  const depthOf = (part: string[]) => part.find((line) => /^ +\|/.test(line))?.indexOf('|') ?? 0;
+  return splitBefore(lines, GROUP_BORDER)
+    .sort((a, b) => depthOf(b) - depthOf(a))
+    .flatMap((part) =>
+      splitBefore(
+        part.map((line) => line.replace(/^ +\| ?/, '')),
+        PYTHON_CHAIN,
+      ),
+    )
+    .map(pythonException)
+    .filter(({ heading, entries }) => entries.length > 0 || heading.some((line) => line.trim()));
 }
 
 /** .NET prints all messages, the outermost first, and then the frames of each exception, the innermost first. */

@@ -1,5 +1,6 @@
 import { apiAddress, ask, askJson } from '../api/client';
 import { saveFile } from '../parts/file';
+import { AS_STORED } from './logged';
 import { idIn, kindOf, resourceSpansIn, statusOf, type OtlpTrace } from './otlp';
 
 /** Saves a trace as a file that other programs can read: an OTLP request, in JSON or protobuf. */
@@ -10,11 +11,11 @@ export async function downloadTrace(id: string, format: 'json' | 'protobuf'): Pr
 
 /** The older endpoint returns the message itself, without a wrapper. */
 async function protobuf(id: string): Promise<Blob> {
-  return (await ask(apiAddress(`api/traces/${id}`), { headers: { Accept: 'application/protobuf' } })).blob();
+  return (await ask(apiAddress(`api/traces/${id}`, AS_STORED), { headers: { Accept: 'application/protobuf' } })).blob();
 }
 
 async function json(id: string): Promise<Blob> {
-  const answer = await askJson<OtlpTrace>(`api/v2/traces/${id}`);
+  const answer = await askJson<OtlpTrace>(`api/v2/traces/${id}`, AS_STORED);
   const resourceSpans = resourceSpansIn(answer).map((resource) => ({
     ...resource,
     scopeSpans: resource.scopeSpans?.map((scope) => ({

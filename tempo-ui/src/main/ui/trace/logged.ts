@@ -6,6 +6,9 @@ import type { Outline } from './outline';
 /** The name of the child span in which the server stores an exception from a log record. */
 export const LOGGED_EXCEPTION = 'tempo.logged_exception';
 
+/** The parameters for a trace with these child spans, as its outline has them. */
+export const AS_STORED = { log_records: 'spans' };
+
 export const INTERNAL = 1;
 const OK = 1;
 const MOST_LEVELS = 200;

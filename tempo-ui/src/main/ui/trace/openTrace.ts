@@ -7,7 +7,7 @@ import type { Annotations } from './annotations';
 import type { Move } from './clocks';
 import { otlpOf } from './file';
 import { attributesOfLarge, groupsOfLarge } from './largeTrace';
-import { eventsWith } from './logged';
+import { AS_STORED, eventsWith, LOGGED_EXCEPTION } from './logged';
 import { ERROR, idOf, type Trace } from './model';
 import { detailsIn, type Details, type OtlpTrace } from './otlp';
 import { askOutline, bodyOf } from './request';
@@ -104,7 +104,7 @@ export class OpenTrace {
   readWhole(): Promise<void> {
     this.whole ??= this.isFile
       ? Promise.resolve()
-      : askBytes(`api/v2/traces/${this.id}`).then((trace) => this.analyst.add(trace));
+      : askBytes(`api/v2/traces/${this.id}`, AS_STORED).then((trace) => this.analyst.add(trace));
     this.whole.catch(() => (this.whole = undefined));
     return this.whole;
   }
@@ -122,7 +122,7 @@ export class OpenTrace {
     const id = idOf(this.trace, place);
     const ids = [id, ...(await this.analyst.loggedIds(place)).slice(-MOST_LOGGED)];
     const query = `{ ${ids.map((one) => `span:id = "${one}"`).join(' || ')} }`;
-    const found = detailsIn(await askJson<OtlpTrace>(`api/v2/traces/${this.id}`, { q: query }, signal));
+    const found = detailsIn(await askJson<OtlpTrace>(`api/v2/traces/${this.id}`, { ...AS_STORED, q: query }, signal));
     const own = found.find((one) => one.id === id && one.kind === this.trace.kind[place]);
     const logged = found.filter((one) => one.id !== id);
     return own && { ...own, events: eventsWith(own.events, logged, own.start) };
@@ -162,7 +162,8 @@ export class OpenTrace {
     if (this.hasValues) {
       await this.readWhole();
     } else {
-      await this.analyst.add(await askBytes(`api/v2/traces/${this.id}`, { q: '{ event:name != nil }' }, signal));
+      const q = `{ event:name != nil || name = "${LOGGED_EXCEPTION}" }`;
+      await this.analyst.add(await askBytes(`api/v2/traces/${this.id}`, { ...AS_STORED, q }, signal));
     }
     return this.analyst.events();
   }

@@ -8,7 +8,7 @@ import { StackTrace } from '../../parts/StackTrace';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkTo, type View } from '../../state/url';
-import { isExceptionOf } from '../../trace/logged';
+import { AS_STORED, isExceptionOf } from '../../trace/logged';
 import { detailsIn, type OtlpTrace } from '../../trace/otlp';
 import { spansOf } from './groupQuery';
 import { WhoIsHit } from './WhoIsHit';
@@ -60,16 +60,21 @@ async function stackOf(
   signal: AbortSignal,
 ): Promise<{ text: string; of?: string } | undefined> {
   const q = `{ event.${STACK} != nil || span.${STACK} != nil }`;
-  const stacks = detailsIn(await askJson<OtlpTrace>(`api/v2/traces/${traceID}`, { q }, signal)).map((span) => {
-    const values = [...span.attributes, ...span.events.flatMap(({ attributes }) => attributes)];
-    const isSame = isExceptionOf(error, textAt(values, 'exception.type'), textAt(values, 'exception.message'));
-    const isOwn = span.id === spanID;
-    return {
-      text: textAt(values, STACK) ?? '',
-      of: isOwn || isSame ? undefined : (textAt(span.resource, 'service.name') ?? 'unnamed'),
-      isOwn,
-    };
-  });
+  const stacks = detailsIn(await askJson<OtlpTrace>(`api/v2/traces/${traceID}`, { ...AS_STORED, q }, signal)).map(
+    (span) => {
+      const values = [...span.attributes, ...span.events.flatMap(({ attributes }) => attributes)];
+      const text = textAt(values, STACK) ?? '';
+      const isSame =
+        isExceptionOf(error, textAt(values, 'exception.type'), textAt(values, 'exception.message')) ||
+        text.includes(`${error.type}: ${error.message}`); // as the cause of a wrapper
+      const isOwn = span.id === spanID;
+      return {
+        text,
+        of: isOwn || isSame ? undefined : (textAt(span.resource, 'service.name') ?? 'unnamed'),
+        isOwn,
+      };
+    },
+  );
   return stacks.find(({ isOwn }) => isOwn) ?? stacks.find(({ of }) => of === undefined) ?? stacks[0];
 }
 

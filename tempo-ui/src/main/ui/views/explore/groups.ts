@@ -13,7 +13,6 @@ import {
 } from '../../query/conditions';
 import { alsoWith } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
-import { LOGGED_EXCEPTION } from '../../trace/logged';
 import { changeIn, type Change, type Step } from './trend';
 
 /** The spans with one value of a field. */
@@ -128,8 +127,7 @@ export async function groupsOf(spans: string, by: string, range: Range, signal: 
     }
   }
   const groups = fields[0] === FULL_SERVICE ? withShortNames(largestFirst(), by) : largestFirst();
-  const shown = groups.filter(({ name }) => by !== 'name' || name !== LOGGED_EXCEPTION);
-  return shown.map((group) => ({ ...group, change: changeIn(group.steps, range, stepOf(range)) }));
+  return groups.map((group) => ({ ...group, change: changeIn(group.steps, range, stepOf(range)) }));
 }
 
 /** As in the server's answers, a service has its namespace only if another one shares its name. */

@@ -69,9 +69,11 @@ final class JoinedScan implements TraceBatches.Visitor {
         long[] durations = traces.numbers(NumberField.TRACE_DURATION);
         SearchRequest window =
                 new SearchRequest(task.startNanos(), task.endNanos(), 0, job::isCancelled);
+        // Log records widen the stored times, which then only bound the true ones.
+        boolean areExact = !traces.mayHaveLogRecords();
         return t ->
                 window.overlaps(starts[t], durations[t])
-                        && visitor.wants(traces.traceId(t), starts[t], durations[t]);
+                        && (!areExact || visitor.wants(traces.traceId(t), starts[t], durations[t]));
     }
 
     @Override

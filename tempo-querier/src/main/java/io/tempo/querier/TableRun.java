@@ -4,6 +4,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.search.Condition;
@@ -328,7 +329,7 @@ final class TableRun {
                 return List.of();
             }
             table = few.isPresent() ? table.select(few.get()) : table;
-            long bytes = table.memoryBytes(visitor.needsAttributes());
+            long bytes = VisibleSpans.of(table).memoryBytes(visitor.needsAttributes());
             int parts = Math.min(scheduler.parts(bytes, visitor.dependsOnParts()), table.traceCount());
             if (mayDivide && parts > 1) {
                 Opener narrowed = gate -> opener.open(gate).select(few.orElseThrow());

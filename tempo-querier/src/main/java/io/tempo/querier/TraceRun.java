@@ -3,6 +3,7 @@ package io.tempo.querier;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.memory.Purpose;
@@ -202,7 +203,11 @@ final class TraceRun {
         int[] wanted = Arrays.copyOf(layout.spans, layout.spanCount);
         if (filter != SpanFilter.ALL) {
             BitSet matches = filter.matches(part, job::isCancelled);
-            wanted = Arrays.stream(wanted).filter(matches::get).toArray();
+            // The span of a log record may match in another fragment.
+            wanted =
+                    Arrays.stream(wanted)
+                            .filter(span -> matches.get(span) || LoggedExceptions.isSpan(part, span))
+                            .toArray();
             isFiltered |= wanted.length < layout.spanCount;
         }
         SpanPage page = SpanPage.of(part, wanted, read.begin(), next(), maxBytes(read));

@@ -150,7 +150,9 @@ final class ServerTraces implements ExportSource {
     private record Answer(String id, TraceByIDResponse trace) {}
 
     private Answer trace(String id) throws IOException, CommandFailedException {
-        byte[] answer = api.getProtobuf(new ApiRequest("api", "v2", "traces", id));
+        byte[] answer =
+                api.getProtobuf(
+                        new ApiRequest("api", "v2", "traces", id).with("log_records", "spans"));
         try {
             return new Answer(id, TraceByIDResponse.parseFrom(answer));
         } catch (InvalidProtocolBufferException e) {

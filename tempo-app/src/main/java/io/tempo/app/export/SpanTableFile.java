@@ -1,9 +1,14 @@
 package io.tempo.app.export;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
 import io.tempo.core.columns.SpanCopier;
 import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.otlp.LogRecordEvents;
+import io.tempo.core.otlp.OtlpColumnAppender;
+import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetWriter;
 
@@ -11,7 +16,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 
-/** A Parquet file with a row for each span. Buffers one row group. */
+/** A Parquet file with a row for each span; log records are events. Buffers one row group. */
 final class SpanTableFile implements TraceOutput {
 
     private static final int ROWS = 1 << 16;
@@ -28,6 +33,18 @@ final class SpanTableFile implements TraceOutput {
 
     @Override
     public void write(SpanColumns columns, TraceLayout layout) throws IOException {
+        if (LoggedExceptions.areIn(columns, layout)) {
+            TracesData stored = TraceEncoder.toTrace(columns, layout.spans, 0, layout.spanCount);
+            SpanColumns attached =
+                    OtlpColumnAppender.columnsOf(
+                            LogRecordEvents.attach(stored, _ -> false).toByteArray());
+            add(attached, TraceLayout.of(attached));
+        } else {
+            add(columns, layout);
+        }
+    }
+
+    private void add(SpanColumns columns, TraceLayout layout) throws IOException {
         SpanCopier copier = new SpanCopier(columns, spans);
         for (int i = 0; i < layout.spanCount; i++) {
             copier.copy(layout.spans[i]);

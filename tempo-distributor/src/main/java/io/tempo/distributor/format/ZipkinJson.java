@@ -85,6 +85,7 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
                 });
         zipkin.startNanos = in.nanos(in.number(json, "timestamp"));
         zipkin.durationNanos = in.nanos(in.number(json, "duration"));
+        zipkin.isShared = json.path("shared").asBoolean();
         zipkin.local = endpoint(in, json, "localEndpoint");
         zipkin.remote = endpoint(in, json, "remoteEndpoint");
         for (JsonNode annotation : in.objects(json, "annotations")) {

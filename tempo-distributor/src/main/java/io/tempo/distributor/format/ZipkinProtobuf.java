@@ -42,6 +42,7 @@ public record ZipkinProtobuf(boolean parseStringTags) implements SpanDecoder {
                 case 9 -> zipkin.remote = endpoint(in);
                 case 10 -> zipkin.span.addEvents(annotation(in));
                 case 11 -> tag(in, zipkin);
+                case 13 -> zipkin.isShared = in.varint() != 0;
                 default -> in.skip();
             }
         }

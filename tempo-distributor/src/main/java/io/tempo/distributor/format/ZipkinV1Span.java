@@ -5,6 +5,7 @@ import io.opentelemetry.proto.common.v1.InstrumentationScope;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status;
+import io.tempo.core.otlp.SpanFields;
 import io.tempo.core.server.RequestException;
 
 import java.util.ArrayList;
@@ -84,6 +85,13 @@ final class ZipkinV1Span {
         if (startNanos != 0) {
             first.earliest = startNanos;
             first.latest = startNanos + durationNanos;
+        }
+        // A server leaves the span's own times to the client whose id it shares.
+        Side server = sides.get(SpanKind.SPAN_KIND_SERVER);
+        if (server != null
+                && (sides.containsKey(SpanKind.SPAN_KIND_CLIENT)
+                        || (startNanos == 0 && !span.getParentSpanId().isEmpty()))) {
+            server.otlp.setFlags(SpanFields.SHARED_ID_FLAG);
         }
         for (Side side : sides.values()) {
             side.addTo(out);

@@ -3,6 +3,7 @@ package io.tempo.distributor.format;
 import io.opentelemetry.proto.common.v1.InstrumentationScope;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
+import io.tempo.core.otlp.SpanFields;
 import io.tempo.core.server.RequestException;
 
 import java.util.LinkedHashMap;
@@ -24,6 +25,7 @@ final class ZipkinV2Span {
     final Map<String, String> tags = new LinkedHashMap<>();
     long startNanos;
     long durationNanos;
+    boolean isShared;
     ZipkinEndpoint local = ZipkinEndpoint.NONE;
     ZipkinEndpoint remote = ZipkinEndpoint.NONE;
 
@@ -35,6 +37,9 @@ final class ZipkinV2Span {
         if (span.getKind() == Span.SpanKind.SPAN_KIND_UNSPECIFIED
                 && take("span.kind").equals("internal")) {
             span.setKind(Span.SpanKind.SPAN_KIND_INTERNAL);
+        }
+        if (isShared && span.getKind() == Span.SpanKind.SPAN_KIND_SERVER) {
+            span.setFlags(SpanFields.SHARED_ID_FLAG);
         }
         span.setStartTimeUnixNano(startNanos).setEndTimeUnixNano(startNanos + durationNanos);
         span.setStatus(status()).setTraceState(take("w3c.tracestate"));

@@ -13,14 +13,14 @@ import java.util.List;
 
 /**
  * The service graph processor. It pairs a client or producer span with the server or consumer span
- * that names it as its parent. The first half waits for the other.
+ * that names it as its parent, or shares its id. The first half waits for the other.
  *
  * <p>Some edges have only one half. A server span without a parent was called from outside ({@code
  * user}). A client span that names a database is an edge to that database. A client span that
  * expires unmatched and has a peer attribute is an edge to that peer.
  *
- * <p>Cost per span of these kinds: two lookups, one among the waiting halves and one among the
- * series.
+ * <p>Cost per span of these kinds: one lookup among the waiting halves (two for a server), and one
+ * among the series.
  */
 final class ServiceGraphs {
 
@@ -124,24 +124,36 @@ final class ServiceGraphs {
             return;
         }
         boolean client = kind == CLIENT || kind == PRODUCER;
+        long key = client || sharesId(span) ? span.id : span.parentId;
         if (filtered && !filter.pass(span)) {
             filteredSpans++;
-            leaveOut(span, client);
+            leaveOut(span, key);
             return;
         }
         for (int d = 0; d < dimensions.length; d++) {
             spanDimensions[d] = values.ofResourceOrSpan(span, dimensions[d]);
         }
-        if (!client && span.parentId == 0) {
+        if (!client && key == 0) {
             called(span);
         } else if (kind != CLIENT || !isDatabase(span)) {
-            pair(span, client);
+            pair(span, client, key);
         }
     }
 
+    /**
+     * Whether a server span has the id of its client span, as in Zipkin's model. Without the flag,
+     * which a Collector does not set, this shows only if the client span has arrived.
+     */
+    private boolean sharesId(SpanFields span) {
+        if (span.kind != SERVER || span.hasSharedId) {
+            return span.kind == SERVER;
+        }
+        int other = store.find(span.traceIdHigh, span.traceIdLow, span.id);
+        return other >= 0 && store.half[other] == Half.CLIENT;
+    }
+
     /** Records a filtered span, so that its other half is not reported as unmatched. */
-    private void leaveOut(SpanFields span, boolean client) {
-        long key = client ? span.id : span.parentId;
+    private void leaveOut(SpanFields span, long key) {
         if (key == 0) {
             return;
         }
@@ -159,14 +171,18 @@ final class ServiceGraphs {
 
     /** Handles a server span without a parent. */
     private void called(SpanFields span) {
-        int caller = firstOf(span, peers);
         begin(span, multiplier.of(span));
-        edge.client = caller != 0 ? caller : userText;
+        edge.client = callerOf(span);
         edge.server = service;
         edge.connectionType = virtualText;
         edge.virtualNode = clientText;
         edge.serverDimensions = spanDimensions;
         end(span.seconds(), span.seconds());
+    }
+
+    private int callerOf(SpanFields span) {
+        int caller = firstOf(span, peers);
+        return caller != 0 ? caller : userText;
     }
 
     /** The first of several attributes of the span that has a value; 0 if none has. */
@@ -221,8 +237,7 @@ final class ServiceGraphs {
         return values.joined();
     }
 
-    private void pair(SpanFields span, boolean client) {
-        long key = client ? span.id : span.parentId;
+    private void pair(SpanFields span, boolean client, long key) {
         int other = store.find(span.traceIdHigh, span.traceIdLow, key);
         if (other < 0 || isSameSide(store.half[other], client)) {
             if (!store.makeRoom()) {
@@ -272,7 +287,7 @@ final class ServiceGraphs {
         store.half[e] = client ? Half.CLIENT : Half.SERVER;
         store.expiresMillis[e] = registry.nowMillis() + waitMillis;
         store.service[e] = service;
-        store.peer[e] = client ? firstOf(span, peers) : 0;
+        store.peer[e] = client ? firstOf(span, peers) : span.parentId == 0 ? callerOf(span) : 0;
         store.failed[e] = span.statusCode == STATUS_ERROR;
         store.messaging[e] = span.kind >= PRODUCER;
         store.seconds[e] = span.seconds();
@@ -349,8 +364,8 @@ final class ServiceGraphs {
      */
     private void giveUp(int e, boolean early) {
         boolean client = store.half[e] == Half.CLIENT;
-        if (client && store.peer[e] != 0) {
-            calls(e);
+        if ((client || store.half[e] == Half.SERVER) && store.peer[e] != 0) {
+            withPeer(e, client);
         } else if (client || store.half[e] == Half.SERVER) {
             if (early) {
                 droppedSpans++;
@@ -367,14 +382,16 @@ final class ServiceGraphs {
         unmatched.add(store.service[e], client, store.traceIdHigh[e], store.traceIdLow[e]);
     }
 
-    /** Records the edge of an unmatched client span that names its peer. */
-    private void calls(int e) {
-        edge.client = store.service[e];
-        edge.server = store.peer[e];
+    /**
+     * Records the edge of an unmatched client that names its peer, or of a server without a parent.
+     */
+    private void withPeer(int e, boolean client) {
+        edge.client = client ? store.service[e] : store.peer[e];
+        edge.server = client ? store.peer[e] : store.service[e];
         edge.connectionType = virtualText;
-        edge.virtualNode = serverText;
-        edge.clientDimensions = store.dimensions[e];
-        edge.serverDimensions = null;
+        edge.virtualNode = client ? serverText : clientText;
+        edge.clientDimensions = client ? store.dimensions[e] : null;
+        edge.serverDimensions = client ? null : store.dimensions[e];
         edge.clientLast = false;
         edge.messagingSeconds = 0;
         edge.failed = store.failed[e];

@@ -9,8 +9,11 @@ import static io.tempo.metricsgen.processor.SentSpans.with;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Collections2;
+
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.SpanFields;
 
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -58,6 +61,62 @@ class ServiceGraphsTest {
         assertThat(run.series("traces_service_graph_request_client_seconds_sum"))
                 .isEqualTo(Map.of(edge, 1.0));
         assertThat(run.series("traces_service_graph_request_client_seconds_bucket")).hasSize(9);
+    }
+
+    @Test
+    void serversThatShareTheIdsOfTheirClientsPairInAnyOrder() {
+        for (long parent : List.of(0L, 1L)) {
+            List<SentSpans> services =
+                    List.of(
+                            new SentSpans().service("gate").span(SPAN_KIND_CLIENT, 2, 1, "get", 1),
+                            new SentSpans()
+                                    .service("orders")
+                                    .span(
+                                            SPAN_KIND_SERVER,
+                                            2,
+                                            parent,
+                                            "get",
+                                            1,
+                                            ServiceGraphsTest::shared)
+                                    .span(SPAN_KIND_CLIENT, 3, 2, "get", 1),
+                            new SentSpans()
+                                    .service("stock")
+                                    .span(
+                                            SPAN_KIND_SERVER,
+                                            3,
+                                            2 * parent,
+                                            "get",
+                                            1,
+                                            ServiceGraphsTest::shared));
+            for (List<SentSpans> order : Collections2.permutations(services)) {
+                ProcessorRun run = run("");
+                order.forEach(run::send);
+                run.later(10);
+
+                assertThat(run.series(REQUESTS).keySet())
+                        .containsExactlyInAnyOrder(
+                                "{client=\"gate\",server=\"orders\"}",
+                                "{client=\"orders\",server=\"stock\"}");
+            }
+        }
+    }
+
+    @Test
+    void aSharedRootWhoseClientNeverArrivesWasCalledByAUser() {
+        ProcessorRun run = run("");
+        run.send(
+                new SentSpans()
+                        .service("shop")
+                        .span(SPAN_KIND_SERVER, 1, 0, "get", 1, ServiceGraphsTest::shared));
+        run.later(10);
+
+        assertThat(run.series(REQUESTS).keySet())
+                .containsExactly(
+                        "{client=\"user\",connection_type=\"virtual_node\",server=\"shop\"}");
+    }
+
+    private static Span.Builder shared(Span.Builder span) {
+        return span.setFlags(SpanFields.SHARED_ID_FLAG);
     }
 
     @Test

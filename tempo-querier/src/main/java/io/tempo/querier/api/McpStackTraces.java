@@ -65,7 +65,7 @@ final class McpStackTraces {
         String spanId = example.path("spanID").asText();
         List<Span> spans =
                 traces
-                        .v2(example.path("traceID").asText(), Parameters.NONE, caller)
+                        .v2(example.path("traceID").asText(), LogRecordForm.AS_STORED, caller)
                         .getTrace()
                         .getResourceSpansList()
                         .stream()

@@ -47,7 +47,7 @@ final class McpTrace {
             throws ApiException, InterruptedException, OtlpException {
         TraceFilter filter = TraceFilter.parse(Parameters.NONE.with("q", arguments.get("query")));
         String id = arguments.get("trace_id");
-        TraceByIDResponse response = traces.v2(id, Parameters.NONE, caller);
+        TraceByIDResponse response = traces.v2(id, LogRecordForm.AS_STORED, caller);
         if (response.getTrace().getResourceSpansCount() == 0) {
             throw ApiException.badRequest(
                     "there is no trace "
@@ -58,9 +58,7 @@ final class McpTrace {
         }
         // Of the whole trace, whatever the filter leaves.
         TraceDetails details = TraceColumns.detailsOf(response.getTrace().toByteArray());
-        ObjectNode spans =
-                LlmFormat.trace(
-                        filter.equals(TraceFilter.ALL) ? response : filtered(response, filter));
+        ObjectNode spans = LlmFormat.trace(filtered(response, filter));
         if (spans.isEmpty()) {
             spans.put("message", "no span of the trace matches the query");
         }
@@ -79,8 +77,10 @@ final class McpTrace {
                 TracesData.newBuilder()
                         .addAllResourceSpans(response.getTrace().getResourceSpansList())
                         .build();
+        TracesData kept =
+                filter.equals(TraceFilter.ALL) ? whole : filter.apply(whole).orElse(whole);
         return response.toBuilder()
-                .setTrace(TraceBody.trace(filter.apply(whole).orElse(whole)))
+                .setTrace(TraceBody.trace(LogRecordForm.EVENTS.apply(kept, filter.filter(), false)))
                 .build();
     }
 }

@@ -58,7 +58,8 @@ final class TraceApi {
     HttpResponse v1(ApiCall call) throws Exception {
         Caller caller = call.caller();
         TraceQuery query = query(call.ctx().pathParam(ID), call.parameters(), caller.tenants());
-        TraceAnswer answer = find(caller, query, SpanFilter.ALL);
+        LogRecordForm form = LogRecordForm.of(call.parameters());
+        TraceAnswer answer = form.apply(find(caller, query, SpanFilter.ALL), query, SpanFilter.ALL);
         if (answer.trace().getResourceSpansCount() == 0 && !answer.tooLarge()) {
             if (!answer.unreadable().isEmpty()) {
                 throw new ApiException(
@@ -106,7 +107,8 @@ final class TraceApi {
             TraceByIDResponse whole = v2(id, parameters, caller);
             return call.format().response(whole, missing(whole));
         }
-        TraceAnswer answer = find(caller, query, wanted.filter());
+        TraceAnswer answer =
+                LogRecordForm.of(parameters).apply(find(caller, query, wanted.filter()), query, wanted.filter());
         return respond(call, query, wanted.filter(), answer, TraceBody.Version.V2);
     }
 
@@ -115,7 +117,7 @@ final class TraceApi {
             TraceQuery query,
             SpanFilter filter,
             TraceAnswer answer,
-            TraceBody.Version version) {
+            TraceBody.Version version) throws ApiException {
         List<String> missing = missing(query, answer);
         ResponseFormat format = call.format();
         if (answer.rest().isEmpty() && answer.trace().getSerializedSize() <= MAX_UNSTREAMED_BYTES) {
@@ -128,13 +130,14 @@ final class TraceApi {
         }
         Caller caller = call.caller();
         long timeoutMillis = call.ctx().requestTimeoutMillis();
+        LogRecordForm form = LogRecordForm.of(call.parameters());
         TraceStream.Pages pages =
                 rest -> {
                     // The timeout is for a page: a large download may take as long as it moves.
                     if (timeoutMillis > 0) {
                         call.ctx().setRequestTimeoutMillis(TimeoutMode.SET_FROM_NOW, timeoutMillis);
                     }
-                    return find(caller, rest, filter);
+                    return form.apply(find(caller, rest, filter), rest, filter);
                 };
         TraceStream stream = new TraceStream(query, answer, pages);
         return PieceWriter.response(
@@ -152,6 +155,7 @@ final class TraceApi {
         long wholeBytes = api.frontend().maxWholeTraceBytes();
         boolean isMemoryBound = query.maxBytes() == 0 || query.maxBytes() > wholeBytes;
         TraceFilter filter = TraceFilter.parse(parameters);
+        LogRecordForm form = LogRecordForm.of(parameters);
         SpanFilter wanted = filter.keepsRelatives() ? SpanFilter.ALL : filter.filter();
         TraceAnswer answer =
                 find(caller, isMemoryBound ? query.withMaxBytes(wholeBytes) : query, wanted);
@@ -173,7 +177,7 @@ final class TraceApi {
             trace = kept.orElse(trace);
         }
         return TraceBody.withoutTrace(messages, new TruncationMarks().find(answer.trace()))
-                .setTrace(TraceBody.trace(trace))
+                .setTrace(TraceBody.trace(form.apply(trace, filter.filter(), false)))
                 .build();
     }
 

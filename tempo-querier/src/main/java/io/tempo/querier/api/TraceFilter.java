@@ -3,6 +3,7 @@ package io.tempo.querier.api;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanParents;
 import io.tempo.querier.job.TraceColumns;
@@ -53,7 +54,10 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
         return ancestorDepth != 0 || descendantDepth != 0;
     }
 
-    /** The trace with only the spans that are kept; empty if all are. */
+    /**
+     * The trace with only the spans that are kept, and all log records for {@link LogRecordForm};
+     * empty if all spans are kept.
+     */
     Optional<TracesData> apply(TracesData trace) {
         SpanColumns columns = TraceColumns.of(trace);
         BitSet matches = filter.matches(columns, () -> false);
@@ -61,6 +65,9 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
         BitSet keep = (BitSet) matches.clone();
         addAncestors(keep, parents, matches);
         addDescendants(keep, parents, matches);
+        IntStream.range(0, columns.spanCount)
+                .filter(span -> LoggedExceptions.isSpan(columns, span))
+                .forEach(keep::set);
         if (keep.cardinality() == columns.spanCount) {
             return Optional.empty();
         }

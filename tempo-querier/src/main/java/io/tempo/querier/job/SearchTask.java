@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.model.TraceId;
@@ -273,19 +274,23 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
             @Override
             public boolean mayGainFrom(TraceTable table) {
-                return top.mayGainFrom(table) && search.mayMatch(table, request);
+                return ranksHighEnough(table) && search.mayMatch(table, request);
             }
 
             @Override
             public boolean readAhead(TraceTable table) {
-                return top.mayGainFrom(table) && search.readAhead(table, request);
+                return ranksHighEnough(table) && search.readAhead(table, request);
             }
 
             @Override
             public void visit(TraceTable table, SearchStats stats) {
-                if (top.mayGainFrom(table)) {
+                if (ranksHighEnough(table)) {
                     search.evaluate(table, request, top, stats);
                 }
+            }
+
+            private boolean ranksHighEnough(TraceTable table) {
+                return top.mayGainFrom(VisibleSpans.of(table));
             }
 
             @Override

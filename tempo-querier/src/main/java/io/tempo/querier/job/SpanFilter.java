@@ -2,6 +2,7 @@ package io.tempo.querier.job;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.traceql.Pipeline;
@@ -68,7 +69,7 @@ public final class SpanFilter {
             }
             return matches;
         }
-        TableEvaluation evaluation = plan.evaluate(table, 0, 0, cancelled);
+        TableEvaluation evaluation = plan.evaluate(VisibleSpans.withRecords(table), 0, 0, cancelled);
         for (int t = 0; t < table.traceCount(); t++) {
             for (SpanSet set : evaluation.spanSets(t)) {
                 for (int i = 0; i < set.size(); i++) {

@@ -10,11 +10,13 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.tempopb.PartialStatus;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestServers;
+import io.tempo.core.testing.TestSpans;
 import io.tempo.core.testing.Traces;
 import io.tempo.querier.Querier;
 import io.tempo.querier.TestQueriers;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
 
 import java.io.IOException;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -37,6 +40,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 
@@ -183,5 +187,54 @@ final class TraceStreamTest {
 
         assertThat(v2.getTrace().getResourceSpansList()).isNotEmpty();
         assertThat(v2.getMessage()).contains("only the oldest", V2);
+    }
+
+    @Test
+    void aLogRecordIsAnEventOfItsSpanInAnotherBlock() throws Exception {
+        TestSpans spans = new TestSpans();
+        spans.begin(77, 1, 0).name("GET /").status(2, "").time(1_000, 1_000).end();
+        spans.begin(77, 2, 1).name("SELECT").time(1_000, 10).end();
+        TestSpans records = new TestSpans();
+        for (long parent : List.of(1L, 9L)) {
+            records.begin(77, 10 + parent, parent)
+                    .name(LoggedExceptions.SPAN_NAME)
+                    .status(LoggedExceptions.STATUS, "")
+                    .time(1_500, 0)
+                    .event(0, "exception", Map.of("exception.type", "E" + parent))
+                    .end();
+        }
+        kit.store(new UUID(7, 1), spans.columns());
+        kit.store(new UUID(7, 2), records.columns());
+
+        assertThat(shown("")).containsExactly("GET / 1", "SELECT 0");
+        assertThat(shown("q=" + encoded("{ status = error }"))).containsExactly("GET / 1");
+        assertThat(shown("q=" + encoded("{ status = ok }"))).isEmpty();
+        assertThat(shown("keep_hierarchy=true&q=" + encoded("{ name = `SELECT` }")))
+                .containsExactly("GET / 1", "SELECT 0");
+        assertThat(shown("q=" + encoded("{ event.exception.type = `E9` }")))
+                .containsExactly("tempo.logged_exception 1");
+        assertThat(shown("log_records=spans"))
+                .containsExactly(
+                        "GET / 0",
+                        "SELECT 0",
+                        "tempo.logged_exception 1",
+                        "tempo.logged_exception 1");
+    }
+
+    private static String encoded(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+
+    /** The name and the number of events of each span. */
+    private List<String> shown(String parameters) throws Exception {
+        return TraceByIDResponse.parseFrom(get("/api/v2/traces/4d?" + parameters, PROTOBUF))
+                .getTrace()
+                .getResourceSpansList()
+                .stream()
+                .flatMap(resource -> resource.getScopeSpansList().stream())
+                .flatMap(scope -> scope.getSpansList().stream())
+                .map(span -> span.getName() + " " + span.getEventsCount())
+                .sorted()
+                .toList();
     }
 }

@@ -15,6 +15,8 @@ import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.incident.IncidentReport;
+import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.requests.Requests;
 
@@ -23,8 +25,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -156,6 +161,77 @@ class LoggedExceptionsTest {
             assertThat(source.map(ALL).nodes()).hasSize(1);
             assertThat(source.ask(traces -> SpanSource.changes(traces, ALL, ALL, false)).toString())
                     .doesNotContain(LoggedExceptions.SPAN_NAME);
+        }
+    }
+
+    @Test
+    void anIncidentIsTheSameWithAndWithoutRecords() throws Exception {
+        Set<String> ids = new HashSet<>();
+        for (int withoutRecord : List.of(20, 1, 0)) {
+            for (ToLongFunction<ResourceSpans> blocks :
+                    List.<ToLongFunction<ResourceSpans>>of(_ -> 0, LoggedExceptionsTest::apart)) {
+                SpanSource source = new SpanSource().inBlocks(blocks);
+                for (int minute = 0; minute < 25; minute++) {
+                    long second = 1200 + 60 * minute;
+                    boolean isOutage = minute >= 15 && minute < 20;
+                    source.add(second, isOutage ? 20 : 40, server("web", 1));
+                    if (isOutage) {
+                        source.add(second, withoutRecord, failed("web"))
+                                .add(
+                                        second,
+                                        20 - withoutRecord,
+                                        failed("web", logged("Range", "no size")));
+                    }
+                }
+                List<IncidentReport.Incident> incidents =
+                        source.ask(
+                                        traces ->
+                                                Incidents.find(
+                                                        traces,
+                                                        Selection.of("", 1200, 2699),
+                                                        Set.of()))
+                                .incidents();
+
+                assertThat(incidents).as("%d without a record", withoutRecord).hasSize(1);
+                assertThat(incidents.getFirst().impact().requests()).isEqualTo(100);
+                assertThat(incidents.getFirst().cause().message())
+                        .isEqualTo(withoutRecord == 20 ? "HTTP 500" : "no size");
+                ids.add(incidents.getFirst().id());
+            }
+        }
+        assertThat(ids).hasSize(1);
+    }
+
+    @Test
+    void aWrapperIsGroupedByItsCause() throws Exception {
+        SpanSource source = new SpanSource();
+        for (String cause : List.of("the disk (7) is full", "the key is there already")) {
+            String stack = "DbUpdateException: not saved\n ---> PostgresException: " + cause;
+            Consumer<Span.Builder> withStack =
+                    span ->
+                            span.getEventsBuilder(0)
+                                    .addAttributesBuilder()
+                                    .setKey("exception.stacktrace")
+                                    .getValueBuilder()
+                                    .setStringValue(stack);
+            Call thrown = failed("web").with(span -> add(span, "DbUpdateException", "not saved"));
+            source.add(1000, 3, thrown.with(withStack))
+                    .add(
+                            1000,
+                            3,
+                            failed(
+                                    "shop",
+                                    logged("DbUpdateException", "not saved").with(withStack)));
+        }
+
+        List<ErrorReport.Group> groups =
+                source.ask(traces -> ErrorGroups.report(traces, ALL, 10)).groups();
+
+        assertThat(groups).hasSize(4);
+        for (ErrorReport.Group group : groups) {
+            assertThat(group.exceptionType()).isEqualTo("PostgresException");
+            assertThat(group.message()).startsWith("the ");
+            assertThat(source.count(group.query())).as(group.query()).isEqualTo(3);
         }
     }
 

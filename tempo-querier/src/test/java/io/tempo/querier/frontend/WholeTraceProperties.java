@@ -63,10 +63,10 @@ import java.util.stream.Collectors;
 final class WholeTraceProperties {
     private static final int QUERIES = 25;
     private static final int PARTITIONS = 2;
-    private static final Bounds ALL_TIME = new Bounds(START - MINUTE, START + MINUTES * MINUTE);
+    static final Bounds ALL_TIME = new Bounds(START - MINUTE, START + MINUTES * MINUTE);
 
     /** Rollups answer these, and count the fragments of split traces. */
-    private static final List<String> OF_ROLLUPS =
+    static final List<String> OF_ROLLUPS =
             List.of(
                     "{ span:callTarget != \"\" } | histogram_over_time(duration) by"
                             + " (span:callOutcome)",
@@ -244,7 +244,7 @@ final class WholeTraceProperties {
         }
     }
 
-    private static IndexKit store(List<SpanColumns> pieces, boolean inCluster, Random random)
+    static IndexKit store(List<SpanColumns> pieces, boolean inCluster, Random random)
             throws IOException {
         IndexKit kit = new IndexKit();
         kit.resultCacheBytes = 1 << 24;
@@ -311,15 +311,14 @@ final class WholeTraceProperties {
         }
     }
 
-    private static SearchTask task(String query, Bounds window, int limit) {
+    static SearchTask task(String query, Bounds window, int limit) {
         return new SearchTask(
                 new SearchTask.Question.TraceQlQuery(query),
                 new SearchTask.Limits(window.min(), window.max(), limit, 0, 1L << 30));
     }
 
     /** The first three pages. */
-    private static List<Object> pages(IndexKit.Server server, SearchTask task)
-            throws InterruptedException {
+    static List<Object> pages(IndexKit.Server server, SearchTask task) throws InterruptedException {
         List<Object> pages = new ArrayList<>();
         Optional<SearchPage> page = Optional.of(SearchPage.FIRST);
         while (page.isPresent() && pages.size() < 3) {
@@ -367,7 +366,7 @@ final class WholeTraceProperties {
                         .collect(Collectors.toSet()));
     }
 
-    private static Object series(IndexKit.Server server, String query, Bounds window)
+    static Object series(IndexKit.Server server, String query, Bounds window)
             throws InterruptedException {
         TimeAxis axis = TimeAxis.range(window.min(), window.max(), 10 * MINUTE);
         SeriesTask task = new SeriesTask(query, new MetricsRequest(axis, false, 0, 1L << 30));

@@ -11,6 +11,7 @@ import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.flat.FlatTablePart;
 import io.tempo.core.index.rollup.RollupPart;
+import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.TimesPart;
 import io.tempo.core.index.search.ValuesPart;
 import io.tempo.core.index.tracerows.RowsPart;
@@ -46,7 +47,18 @@ final class IndexParts {
     /** Row groups count as at least this large, so that small blocks have whole indexes too. */
     private static final long LEAST_ROW_GROUP_BYTES = 1 << 20;
 
+    /** Each file has this part, except those of releases that counted log records as spans. */
+    private static final String HIDES_RECORDS = "hides-log-records.1";
+
     private IndexParts() {}
+
+    /**
+     * Whether a file of an earlier release may count log records as spans. Reads the summary of
+     * such a file, so that those of blocks without records stay in use.
+     */
+    static boolean countLogRecordsIn(IndexFile file) throws IOException {
+        return file.pageCount(HIDES_RECORDS) == 0 && new IndexSearch(file).mayHaveLogRecords();
+    }
 
     /** Whether the index of a block has the current versions of its parts. */
     static boolean areCurrentIn(IndexFile index) throws IOException {
@@ -81,6 +93,7 @@ final class IndexParts {
                         .toList();
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
         IndexWriter writer = new IndexWriter(out, (long) (SHARE_OF_BLOCK * blockBytes), cancelled);
+        writer.pageBeyondLimit(HIDES_RECORDS, new byte[] {1});
         try (Closer closer = Closer.create()) {
             builders.forEach(closer::register);
             for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
@@ -97,6 +110,7 @@ final class IndexParts {
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
+
         return writer.finish(
                 List.of(
                         new Member(
@@ -124,6 +138,7 @@ final class IndexParts {
             BooleanSupplier cancelled)
             throws IOException {
         IndexWriter writer = new IndexWriter(out, cancelled);
+        writer.pageBeyondLimit(HIDES_RECORDS, new byte[] {1});
         long spareBytes = 0;
         for (IndexFile block : blocks) {
             long stored = block.members().getFirst().dataBytes() + block.size();
@@ -144,6 +159,7 @@ final class IndexParts {
                     new Member(own.block(), own.dataBytes(), own.traces(), first, own.rowGroups()));
             first += own.rowGroups();
         }
+
         return writer.finish(members);
     }
 }

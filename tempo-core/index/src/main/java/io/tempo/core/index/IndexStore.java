@@ -638,7 +638,11 @@ public final class IndexStore {
      */
     private IndexFile open(String key, RangeReader reader, int tailBytes) throws IOException {
         try {
-            return IndexFile.open(key, reader, cache, tailBytes);
+            IndexFile file = IndexFile.open(key, reader, cache, tailBytes);
+            if (IndexParts.countLogRecordsIn(file)) {
+                throw new IndexVersionException(key, "it counts log records as spans");
+            }
+            return file;
         } catch (DamagedIndexException e) {
             RangeReader current = objects.open(key);
             if (current.size() == reader.size()) {

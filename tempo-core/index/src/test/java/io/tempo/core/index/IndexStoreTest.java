@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.collect.Lists;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.search.Conditions;
 import io.tempo.core.index.search.IndexSearch;
@@ -105,6 +108,46 @@ final class IndexStoreTest {
                         .matching(all, IndexSearch.Window.NONE, Conditions.of(TraceQl.parse(query)))
                         .stream()
                         .toArray();
+    }
+
+    @Test
+    void anIndexOfAnEarlierReleaseIsMadeAgainOnlyIfItsBlockHasLogRecords() throws IOException {
+        for (boolean hasRecords : List.of(false, true)) {
+            TestSpans out = new TestSpans();
+            out.span(1, 1, 0, "GET /");
+            out.begin(1, 2, 1)
+                    .name(hasRecords ? LoggedExceptions.SPAN_NAME : "SELECT")
+                    .status(1, "")
+                    .end();
+            BlockMeta meta = store(hasRecords ? 1 : 2, out);
+            IndexEntry earlier = indexAsEarlierRelease(meta);
+
+            assertThat(indexes.hasEarlierVersion(earlier)).isEqualTo(hasRecords);
+            assertThat(day(meta).blocks().isEmpty()).isEqualTo(hasRecords);
+            assertThat(indexes.hasEarlierVersion(index(meta))).isFalse();
+            assertThat(indexes.hasEarlierVersion(day(meta))).isFalse();
+        }
+    }
+
+    private IndexEntry indexAsEarlierRelease(BlockMeta meta) throws IOException {
+        BlockReader block = blocks.open(meta);
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        IndexWriter writer = new IndexWriter(bytes, () -> false);
+        List<IndexPart.Builder> builders =
+                IndexParts.ALL.stream().map(part -> part.builder(block, MEMORY)).toList();
+        IndexPart.addRowGroup(builders, 0, block.table(0), writer);
+        for (IndexPart.Builder builder : builders) {
+            builder.write(writer);
+            builder.close();
+        }
+        long size =
+                writer.finish(
+                        List.of(
+                                new IndexFile.Member(
+                                        meta.blockId(), meta.size(), meta.totalObjects(), 0, 1)));
+        String key = IndexStore.blockKey(TENANT.value(), meta.blockId());
+        objects.put(key, bytes.toByteArray());
+        return new IndexEntry(key, size, List.of(meta.blockId()));
     }
 
     @Test

@@ -12,7 +12,8 @@ import java.util.function.IntPredicate;
  * Tells the spans that carry an exception from a log record. A record arrives apart from its span,
  * so it is stored as a child of that span, with one {@code exception} event and no duration. Such a
  * child stands for no work: it is no request, call or operation. Its status is ok, since a logged
- * exception does not say that anything failed.
+ * exception does not say that anything failed. Queries and indexes read tables through {@link
+ * VisibleSpans}, which hides these spans.
  */
 public final class LoggedExceptions {
 
@@ -43,6 +44,22 @@ public final class LoggedExceptions {
         long[] statuses = table.numbers(NumberField.SPAN_STATUS);
         // Few spans have this status, so the names of many tables are never read.
         return span -> statuses[span] == STATUS && hasName(table, span);
+    }
+
+    /** Whether a span of some columns is one of these. */
+    public static boolean isSpan(SpanColumns columns, int span) {
+        return columns.spanStatusCode[span] == STATUS
+                && columns.strings.equals(columns.spanName[span], NAME);
+    }
+
+    /** Whether any span of a layout is one of these. */
+    public static boolean areIn(SpanColumns columns, TraceLayout layout) {
+        for (int i = 0; i < layout.spanCount; i++) {
+            if (isSpan(columns, layout.spans[i])) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean hasName(TraceTable table, int span) {

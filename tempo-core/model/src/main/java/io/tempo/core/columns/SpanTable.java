@@ -171,6 +171,14 @@ public final class SpanTable implements TraceTable {
     }
 
     @Override
+    public boolean mayHaveLogRecords() {
+        return derived(HasLogRecords.class, () -> new HasLogRecords(LoggedExceptions.areIn(c, layout)))
+                .value;
+    }
+
+    private record HasLogRecords(boolean value) {}
+
+    @Override
     public boolean isShared() {
         return true;
     }

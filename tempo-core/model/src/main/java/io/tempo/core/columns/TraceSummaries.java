@@ -6,6 +6,7 @@ import io.tempo.core.model.ValueType;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.OptionalInt;
 
 /**
  * What is said of each trace of a {@link TraceLayout} as a whole: its time, its root span, and how
@@ -14,6 +15,8 @@ import java.util.Arrays;
 public final class TraceSummaries {
 
     private static final int STATUS_ERROR = 2;
+    private static final int KIND_SERVER = 2;
+    private static final int KIND_CLIENT = 3;
     private static final byte[] REF_TYPE = "opentracing.ref_type".getBytes(StandardCharsets.UTF_8);
     private static final byte[] CHILD_OF = "child_of".getBytes(StandardCharsets.UTF_8);
 
@@ -118,16 +121,41 @@ public final class TraceSummaries {
         /** The root that arrived last. */
         private void root(int trace) {
             int root = -1;
+            int roots = 0;
             for (int i = layout.traceSpanStart[trace]; i < layout.traceSpanStart[trace + 1]; i++) {
                 int span = layout.spans[i];
-                if (span > root && c.spanParentIdLength[span] == 0 && !hasHidingLink(span)) {
-                    root = span;
+                if (c.spanParentIdLength[span] == 0 && !hasHidingLink(span)) {
+                    root = Math.max(root, span);
+                    roots++;
                 }
+            }
+            if (roots > 1) {
+                root = lastRootWithoutClient(trace).orElse(root);
             }
             if (root >= 0) {
                 rootName[trace] = c.spanName[root];
                 rootService[trace] = Math.max(0, c.resourceServiceName[c.spanResource[root]]);
             }
+        }
+
+        /** A Zipkin server that was told no parent id is still the child of the client with its id. */
+        private OptionalInt lastRootWithoutClient(int trace) {
+            int[] spans =
+                    Arrays.copyOfRange(
+                            layout.spans, layout.traceSpanStart[trace], layout.traceSpanStart[trace + 1]);
+            long[] clients =
+                    Arrays.stream(spans)
+                            .filter(span -> c.spanKind[span] == KIND_CLIENT)
+                            .mapToLong(span -> c.spanId[span])
+                            .sorted()
+                            .toArray();
+            return Arrays.stream(spans)
+                    .filter(span -> c.spanParentIdLength[span] == 0 && !hasHidingLink(span))
+                    .filter(
+                            span ->
+                                    c.spanKind[span] != KIND_SERVER
+                                            || Arrays.binarySearch(clients, c.spanId[span]) < 0)
+                    .max();
         }
 
         /**

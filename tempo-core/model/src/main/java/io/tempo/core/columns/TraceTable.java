@@ -59,6 +59,19 @@ public interface TraceTable {
     /** A column of text or raw bytes; its owners are what the field says. */
     StringColumn strings(StringField field);
 
+    /**
+     * Whether some spans may be {@linkplain LoggedExceptions log records}, which {@link
+     * VisibleSpans} hides. May say yes wrongly, never no.
+     */
+    default boolean mayHaveLogRecords() {
+        return false;
+    }
+
+    /** The same traces with all their log records, which the search for causes needs. */
+    default TraceTable stored() {
+        return this;
+    }
+
     /** Whether several threads may use the table at a time. */
     default boolean isShared() {
         return false;

@@ -92,7 +92,7 @@ final class LogRecordFields {
     private Optional<WireCursor> errorMap = Optional.empty();
     private long timeNanos;
     private long observedNanos;
-    private Optional<Boolean> isSampled = Optional.empty();
+    private boolean isUnsampled;
 
     LogRecordFields(WireCursor record) {
         Arrays.fill(values, ByteString.EMPTY);
@@ -106,9 +106,7 @@ final class LogRecordFields {
                 case TRACE_ID -> traceId = contentOf(record);
                 case SPAN_ID -> spanId = contentOf(record);
                 // The number is little-endian, so its first byte has the trace flags.
-                case FLAGS ->
-                        isSampled =
-                                Optional.of((record.bytes()[record.start()] & SAMPLED_FLAG) != 0);
+                case FLAGS -> isUnsampled = (record.bytes()[record.start()] & SAMPLED_FLAG) == 0;
                 default -> {}
             }
         }
@@ -171,9 +169,9 @@ final class LogRecordFields {
         return id.size() == bytes && !Arrays.equals(id.toByteArray(), new byte[bytes]);
     }
 
-    /** What the flags say; empty if the record has none. */
-    Optional<Boolean> isSampled() {
-        return isSampled;
+    /** Whether the record has flags, and they say that its span is not sampled. */
+    boolean isUnsampled() {
+        return isUnsampled;
     }
 
     /**

@@ -7,8 +7,9 @@ import java.util.Map;
 
 /**
  * Converts an ExportLogsServiceRequest to the spans that carry its exceptions; see {@link
- * LoggedExceptions}. A record is kept if it has an exception and the ids of a sampled span. The
- * spans have the resource and the scope of their record.
+ * LoggedExceptions}. A record is kept if it has an exception and the ids of a span, unless its
+ * flags say that the span is not sampled. Flags are optional, and appenders such as Serilog's send
+ * none. The spans have the resource and the scope of their record.
  *
  * <p>Requests are refused as {@link OtlpScanner} and {@link OtlpJson} refuse those of spans. A span
  * is at most 200 bytes larger than its record in protobuf. Thread-safe.
@@ -42,33 +43,28 @@ public final class OtlpLogs {
 
     private final ProtoWriter out = new ProtoWriter(0);
     private final Map<Drop, Integer> dropped = new EnumMap<>(Drop.class);
-    private final boolean omitsZeroFlags;
+
     private final long nowNanos;
 
-    private OtlpLogs(boolean omitsZeroFlags, long nowNanos) {
-        this.omitsZeroFlags = omitsZeroFlags;
+    private OtlpLogs(long nowNanos) {
         this.nowNanos = nowNanos;
     }
 
     /**
-     * Converts the first {@code length} bytes of a request in protobuf. SDKs omit flags that are
-     * zero there, so a record without flags is not sampled.
+     * Converts the first {@code length} bytes of a request in protobuf.
      *
      * @param nowNanos the time of records that have none, in unix nanoseconds
      * @throws OtlpException if the request is malformed
      */
     public static Converted ofProtobuf(byte[] body, int length, long nowNanos)
             throws OtlpException {
-        return new OtlpLogs(true, nowNanos).convert(body, length);
+        return new OtlpLogs(nowNanos).convert(body, length);
     }
 
-    /**
-     * Converts the first {@code length} bytes of a request in JSON. Scripts and saved files often
-     * leave out the flags, so a record without them counts as sampled.
-     */
+    /** Converts the first {@code length} bytes of a request in JSON. */
     public static Converted ofJson(byte[] body, int length, long nowNanos) throws OtlpException {
         byte[] request = OtlpJson.toProtobuf(MessageType.LOGS, body, 0, length);
-        return new OtlpLogs(false, nowNanos).convert(request, request.length);
+        return new OtlpLogs(nowNanos).convert(request, request.length);
     }
 
     private Converted convert(byte[] body, int length) throws OtlpException {
@@ -100,7 +96,7 @@ public final class OtlpLogs {
                 dropped.merge(Drop.NO_EXCEPTION, 1, Integer::sum);
             } else if (!record.hasSpan()) {
                 dropped.merge(Drop.NO_SPAN, 1, Integer::sum);
-            } else if (!record.isSampled().orElse(!omitsZeroFlags)) {
+            } else if (record.isUnsampled()) {
                 dropped.merge(Drop.NOT_SAMPLED, 1, Integer::sum);
             } else if (record.isDebugging()) {
                 dropped.merge(Drop.LOW_SEVERITY, 1, Integer::sum);

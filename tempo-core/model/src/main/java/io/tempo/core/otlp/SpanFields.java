@@ -29,9 +29,16 @@ public final class SpanFields {
     public static final List<String> STATUS_CODES =
             List.of("STATUS_CODE_UNSET", "STATUS_CODE_OK", "STATUS_CODE_ERROR");
 
+    /**
+     * A bit of a span's flags that OTLP leaves unused. The Zipkin receiver sets it on a server span
+     * that has the id of its client span. Flags are not stored.
+     */
+    public static final int SHARED_ID_FLAG = 1 << 30;
+
     /** Field number of the attributes of a Resource. */
     static final int RESOURCE_ATTRIBUTES = 1;
 
+    private static final int FLAGS_FIELD = 16;
     private static final int ATTRIBUTE_TAG = 9 << 3 | MessageType.BYTES;
 
     /** Attributes of the span, of the keys that are read. */
@@ -52,6 +59,9 @@ public final class SpanFields {
 
     /** 0 for a root span. */
     public long parentId;
+
+    /** Whether the span has the {@link #SHARED_ID_FLAG}. */
+    public boolean hasSharedId;
 
     public int nameOffset;
     public int nameLength;
@@ -110,6 +120,7 @@ public final class SpanFields {
         encodedLength = batch.spanLength[span];
         id = 0;
         parentId = 0;
+        hasSharedId = false;
         nameLength = 0;
         kind = 0;
         startNanos = 0;
@@ -187,7 +198,12 @@ public final class SpanFields {
                     }
                 }
                 case MessageType.START_GROUP -> pos = WireCursor.groupEnd(b, pos);
-                default -> pos += 4;
+                default -> {
+                    if (tag >>> 3 == FLAGS_FIELD) {
+                        hasSharedId = (LittleEndian.getInt(b, pos) & SHARED_ID_FLAG) != 0;
+                    }
+                    pos += 4;
+                }
             }
         }
     }

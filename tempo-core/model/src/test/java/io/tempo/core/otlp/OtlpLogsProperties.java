@@ -55,7 +55,7 @@ class OtlpLogsProperties {
                         dropped.merge(OtlpLogs.Drop.NO_EXCEPTION, 1, Integer::sum);
                     } else if (log.getTraceId().size() != 16 || log.getSpanId().size() != 8) {
                         dropped.merge(OtlpLogs.Drop.NO_SPAN, 1, Integer::sum);
-                    } else if (log.getFlags() % 2 == 0) {
+                    } else if (log.getFlags() != 0 && log.getFlags() % 2 == 0) {
                         dropped.merge(OtlpLogs.Drop.NOT_SAMPLED, 1, Integer::sum);
                     } else if (log.getSeverityNumberValue() >= 1
                             && log.getSeverityNumberValue() <= 8) {

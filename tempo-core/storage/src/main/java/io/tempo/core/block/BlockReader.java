@@ -12,9 +12,11 @@ import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.ParquetSchema;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 
 /**
  * Reads one block. Thread-safe; the tables that it gives are not. It keeps the footer, and the last
@@ -268,5 +270,14 @@ public final class BlockReader {
     private RowRange range(ParquetFile view, int rowGroup, int fromRow, int toRow) {
         String object = name + "/" + BlockSource.DATA_OBJECT_NAME;
         return new RowRange(schema, view, object, rowGroup, fromRow, toRow);
+    }
+
+    /** Whether any row group may have log records; also true if that cannot be read. */
+    public boolean mayHaveLogRecords() {
+        try {
+            return IntStream.range(0, rowGroupCount()).anyMatch(g -> table(g).mayHaveLogRecords());
+        } catch (UncheckedIOException e) {
+            return true;
+        }
     }
 }

@@ -6,6 +6,7 @@ import io.tempo.core.columns.AttributeColumns;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
@@ -310,6 +311,16 @@ final class BlockTraceTable implements TraceTable {
         return buckets.isEmpty()
                 ? numbers(NumberField.SPAN_START)
                 : read(() -> buckets.get().read(rows));
+    }
+
+    @Override
+    public boolean mayHaveLogRecords() {
+        if (rows.file.footerKeys().contains(BlockWriter.NO_LOG_RECORDS)) {
+            return false;
+        }
+        int names = ScanLeaves.leaf(schema, StringField.SPAN_NAME);
+        byte[] name = LoggedExceptions.SPAN_NAME.getBytes(StandardCharsets.UTF_8);
+        return read(() -> rows.mayContain(names, name));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tempo.core.block;
 
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.TraceId;
@@ -22,6 +23,9 @@ import java.util.List;
  */
 public final class BlockWriter implements AutoCloseable {
 
+    /** With this key in the footer, queries need not look for log records among the span names. */
+    static final String NO_LOG_RECORDS = "tempo.no_log_records";
+
     private static final String CREATED_BY = "tempo-java";
     private static final int REPLICATION_FACTOR = 1;
     private static final long NANOS = 1_000_000_000;
@@ -35,6 +39,7 @@ public final class BlockWriter implements AutoCloseable {
     private TraceId last;
     private BlockMeta meta;
     private boolean published;
+    private boolean mayHaveLogRecords;
 
     /**
      * Begins a block.
@@ -114,6 +119,10 @@ public final class BlockWriter implements AutoCloseable {
                             .formatted(spec.blockId(), first, last));
         }
         rowGroups.add(traces, from, to);
+        int[] firstSpan = traces.layout.traceSpanStart;
+        for (int i = firstSpan[from]; i < firstSpan[to] && !mayHaveLogRecords; i++) {
+            mayHaveLogRecords = LoggedExceptions.isSpan(traces.columns, traces.layout.spans[i]);
+        }
         last = traces.id(to - 1);
     }
 
@@ -124,13 +133,19 @@ public final class BlockWriter implements AutoCloseable {
     }
 
     /**
-     * Adds a whole row group, whose ids are all greater than those that were added before.
+     * Adds a whole row group, whose ids are all greater than those that were added before. The
+     * caller must also call {@link #noteLogRecords} if it may have any.
      *
      * @param ids two numbers for each trace: high, low
      */
     public void addRowGroup(MergedRows rows, long[] ids, int count) throws IOException {
         rows.write(parquet);
         written.addRowGroup(ids, count);
+    }
+
+    /** Says that the merged row groups may have log records. */
+    public void noteLogRecords() {
+        mayHaveLogRecords = true;
     }
 
     /**
@@ -146,6 +161,9 @@ public final class BlockWriter implements AutoCloseable {
         }
         rowGroups.finish();
         rowGroups = null;
+        if (!mayHaveLogRecords) {
+            parquet.addToFooter(NO_LOG_RECORDS, "true");
+        }
         WrittenFile file = parquet.finish();
         data.close();
         ShardedBloomBuilder bloom = written.bloom(spec);

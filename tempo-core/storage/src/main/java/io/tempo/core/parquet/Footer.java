@@ -8,6 +8,7 @@ import org.apache.parquet.format.ColumnChunk;
 import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.CompressionCodec;
 import org.apache.parquet.format.FileMetaData;
+import org.apache.parquet.format.KeyValue;
 import org.apache.parquet.format.RowGroup;
 import org.apache.parquet.format.SchemaElement;
 
@@ -24,8 +25,9 @@ import java.util.List;
  * @param rows rows per row group
  * @param chunks per row group a chunk per leaf
  * @param size bytes of the footer, without the eight bytes after it
+ * @param keys those of its key-value metadata
  */
-record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) {
+record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size, List<String> keys) {
 
     private static final int BYTES_PER_CHUNK = 140;
 
@@ -159,7 +161,11 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size) 
                 }
             }
         }
-        return new Footer(schema, rows, chunks, size);
+        List<String> keys =
+                metadata.isSetKey_value_metadata()
+                        ? metadata.getKey_value_metadata().stream().map(KeyValue::getKey).toList()
+                        : List.of();
+        return new Footer(schema, rows, chunks, size, keys);
     }
 
     private static ChunkMeta chunk(

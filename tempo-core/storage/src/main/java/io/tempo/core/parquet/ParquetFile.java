@@ -196,6 +196,11 @@ public final class ParquetFile {
         return chunk(rowGroup, leaf).length();
     }
 
+    /** The keys of the footer's key-value metadata. */
+    public List<String> footerKeys() {
+        return footer.keys();
+    }
+
     /** Length of the footer in bytes, without the eight bytes after it. */
     public int footerSize() {
         return footer.size();

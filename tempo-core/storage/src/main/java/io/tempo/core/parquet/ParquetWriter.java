@@ -8,6 +8,7 @@ import org.apache.parquet.format.ColumnChunk;
 import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.ColumnOrder;
 import org.apache.parquet.format.FileMetaData;
+import org.apache.parquet.format.KeyValue;
 import org.apache.parquet.format.RowGroup;
 import org.apache.parquet.format.TypeDefinedOrder;
 
@@ -40,6 +41,7 @@ public final class ParquetWriter implements AutoCloseable {
     private final ByteSink columnIndexes = new ByteSink(1 << 12);
     private final ByteSink offsetIndexes = new ByteSink(1 << 12);
     private final List<Bloom> blooms = new ArrayList<>();
+    private final List<KeyValue> keyValues = new ArrayList<>();
     private long position;
     private long rowCount;
     private RowGroup rowGroup;
@@ -251,6 +253,11 @@ public final class ParquetWriter implements AutoCloseable {
         blooms.clear();
     }
 
+    /** Adds an entry to the footer's key-value metadata. */
+    public void addToFooter(String key, String value) {
+        keyValues.add(new KeyValue(key).setValue(value));
+    }
+
     /** Writes page indexes and footer, flushes the stream and leaves it open. */
     public WrittenFile finish() throws IOException {
         if (rowGroup != null) {
@@ -286,6 +293,7 @@ public final class ParquetWriter implements AutoCloseable {
         FileMetaData footer =
                 new FileMetaData(FORMAT_VERSION, SchemaElements.of(schema), rowCount, rowGroups);
         footer.setCreated_by(createdBy);
+        keyValues.forEach(footer::addToKey_value_metadata);
         List<ColumnOrder> orders = new ArrayList<>(schema.leaves().size());
         for (int i = 0; i < schema.leaves().size(); i++) {
             orders.add(ColumnOrder.TYPE_ORDER(new TypeDefinedOrder()));

@@ -408,6 +408,11 @@ public final class JoinedTable implements TraceTable {
     }
 
     @Override
+    public boolean mayHaveLogRecords() {
+        return fragments.stream().anyMatch(TraceTable::mayHaveLogRecords);
+    }
+
+    @Override
     public boolean isRemote() {
         return fragments.stream().anyMatch(TraceTable::isRemote);
     }

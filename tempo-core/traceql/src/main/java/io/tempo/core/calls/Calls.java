@@ -1,7 +1,7 @@
 package io.tempo.core.calls;
 
+import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.LoggedExceptions;
-import io.tempo.core.columns.ParentResolver;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
@@ -69,7 +69,7 @@ public final class Calls {
     }
 
     private Calls(TraceTable table) {
-        this.parents = ParentResolver.parentsOf(table);
+        this.parents = CallParents.of(table);
         this.kinds = table.numbers(NumberField.SPAN_KIND);
         this.spanOutcomes = SpanOutcomes.of(table);
         this.entersService = entriesOf(table, parents);

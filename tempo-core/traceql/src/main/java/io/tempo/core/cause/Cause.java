@@ -357,7 +357,7 @@ final class Cause {
             if (!origins.contains(origin) || examined.contains(origin)) {
                 continue;
             }
-            SpanError error = SpanError.of(tree, texts, origin);
+            SpanError error = SpanError.ofSpanAlone(tree, texts, origin);
             if (error.isTimeout()
                     || error.isUnansweredCall()
                     || error.isHangUp()
@@ -429,7 +429,7 @@ final class Cause {
         if (!tree.hasFailed(span)) {
             return false;
         }
-        SpanError error = SpanError.of(tree, texts, span);
+        SpanError error = SpanError.ofSpanAlone(tree, texts, span);
         // A connection that closed much earlier did so for another reason.
         return error.isCancellation()
                 || (error.isHangUp() && end - tree.end(span) < tree.duration(span) / 2);

@@ -149,7 +149,9 @@ public final class DetailsReader {
                         && tree.children(span).length == 0);
         List<SpanError> above = cause.above(span);
         if (!own.hasText()) {
-            ErrorChain.reasonFor(own, above, texts)
+            List<SpanError> explained =
+                    above.stream().map(one -> SpanError.of(tree, texts, one.span())).toList();
+            ErrorChain.reasonFor(own, explained, texts)
                     .ifPresent(reason -> error.setMessage(SpanError.cut(reason)));
         }
         if (hint == DetailsHint.ERRORS && withChain) {
@@ -173,17 +175,16 @@ public final class DetailsReader {
                             .strip());
         }
         if (hint == DetailsHint.ERRORS) {
-            own.withoutLog().ifPresent(alone -> error.setWithoutLog(keyFields(alone, error)));
+            own.withoutLog()
+                    .map(alone -> ErrorKey.masked(alone.toProto(true).clearFilter().build()))
+                    .ifPresent(
+                            alone ->
+                                    error.setWithoutLog(
+                                            alone.setWaitingFor(error.getWaitingFor())));
         }
         return error.setServiceName(service(own.span()))
                 .setUncertain(cause.isUncertain(span))
                 .build();
-    }
-
-    /** The fields that an {@link ErrorKey} needs of a span's own error. */
-    private static TraceCause.Builder keyFields(SpanError alone, TraceCause.Builder logged) {
-        boolean waits = alone.isTimeout() || alone.isUnansweredCall() || alone.isHangUp();
-        return alone.toProto(true).clearFilter().setWaitingFor(waits ? logged.getWaitingFor() : "");
     }
 
     private static String unless(String sent, String name) {

@@ -46,11 +46,8 @@ public record ErrorKey(
      * without its span id and its times.
      */
     static TraceCause.Builder masked(TraceCause error) {
-        TraceCause.Builder masked = error.toBuilder();
-        if (error.hasWithoutLog()) {
-            masked.setWithoutLog(masked(error.getWithoutLog()));
-        }
-        return masked.setMessage(
+        return error.toBuilder()
+                .setMessage(
                         error.getMessageField().isEmpty()
                                 ? ""
                                 : Masks.ofMessage(error.getMessage()))
@@ -82,6 +79,13 @@ public record ErrorKey(
      */
     public static ErrorKey ofSpanAlone(TraceCause error) {
         return ofMasked(error.hasWithoutLog() ? error.getWithoutLog() : error);
+    }
+
+    /** The TraceQL condition for a masked message, in the field from which it was read. */
+    public static String messageCondition(String field, String masked) {
+        return field.equals(RootCause.FIELD)
+                ? Masks.containing(field, masked)
+                : Masks.condition(field, masked);
     }
 
     public ErrorKey withOtherMessages() {

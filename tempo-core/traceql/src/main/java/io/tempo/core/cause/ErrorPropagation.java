@@ -222,7 +222,7 @@ final class ErrorPropagation {
                 && ((suspects.isEmpty() && earlier.isEmpty()) || reportsSuccess(span))) {
             return;
         }
-        SpanError own = SpanError.of(tree, texts, span);
+        SpanError own = SpanError.ofSpanAlone(tree, texts, span);
         int lastCall = lastCall(span, child -> !failures.containsKey(child));
         int lastAttempt = lastCall(span, _ -> true);
         suspects.removeIf(
@@ -346,7 +346,7 @@ final class ErrorPropagation {
         if (tree.is(span, SpanKind.SERVER) && parent != NONE) {
             // Some tracers give a server span no status. Assume that it succeeded, unless its
             // caller's span failed without a reason of its own.
-            SpanError ofCaller = SpanError.of(tree, texts, parent);
+            SpanError ofCaller = SpanError.ofSpanAlone(tree, texts, parent);
             return !tree.hasFailed(parent)
                     || !tree.is(parent, SpanKind.CLIENT)
                     || ofCaller.hasText()

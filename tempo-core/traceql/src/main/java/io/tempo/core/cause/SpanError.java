@@ -66,6 +66,9 @@ final class SpanError {
     private String code = "";
     private boolean hasException;
 
+    /** The event that has the exception type; -1 if there is none. */
+    private int exceptionEvent = -1;
+
     /** Whether the type and the message are those of a log record. */
     private boolean isLogged;
 
@@ -107,15 +110,22 @@ final class SpanError {
         return error;
     }
 
-    /** The error of the same span without log records; empty unless one explains its failure. */
-    Optional<SpanError> withoutLog() {
-        if (!isLogged || !tree.hasFailed(span)) {
-            return Optional.empty();
-        }
+    /**
+     * Reads the error of a span without its log records. Only such errors decide whether and where
+     * a request failed, so that this is the same before and after the records arrive.
+     */
+    static SpanError ofSpanAlone(SpanTree tree, SpanTexts texts, int span) {
         SpanError error = new SpanError(tree, texts, span);
         error.readException(span);
         error.readRest();
-        return Optional.of(error);
+        return error;
+    }
+
+    /** The error of the same span without log records; empty unless one explains its failure. */
+    Optional<SpanError> withoutLog() {
+        return isLogged && tree.hasFailed(span)
+                ? Optional.of(ofSpanAlone(tree, texts, span))
+                : Optional.empty();
     }
 
     private void readRest() {
@@ -153,6 +163,7 @@ final class SpanError {
         for (int event = texts.lastEvent(row); event >= first && !hasText(); event--) {
             type = texts.ofEvent(event, "exception.type");
             message = texts.ofEvent(event, "exception.message");
+            exceptionEvent = type.isPresent() ? event : -1;
         }
     }
 
@@ -353,7 +364,9 @@ final class SpanError {
         if (!isNotFound() && !code.equals("405")) {
             // Rate limits and checks of credentials often run before routing, and their refusals
             // can be an outage.
-            return Operations.isOnlyMethod(operation) && !hasText() && !code.matches("401|408|429");
+            return Operations.isOnlyMethod(operation)
+                    && (isLogged || !hasText())
+                    && !code.matches("401|408|429");
         }
         String path = texts.path(span);
         return Operations.isOnlyMethod(operation)
@@ -392,18 +405,45 @@ final class SpanError {
                         .setPeer(cut(peer))
                         .setCode(cut(code))
                         .setLacksRoute(lacksRoute());
+        Optional<RootCause> cause = rootCause();
+        cause.ifPresent(
+                root -> error.setExceptionType(cut(root.type())).setMessage(cut(root.message())));
+        String hasCause =
+                cause.map(root -> Masks.containing(RootCause.FIELD, root.type())).orElse("");
         if (withFilter) {
-            error.setMessageField(message.field())
-                    .setFilter(filter(outgoing ? texts.host(span) : Value.ABSENT))
+            error.setMessageField(cause.isPresent() ? RootCause.FIELD : message.field())
+                    .setFilter(
+                            both(
+                                    filter(outgoing ? texts.host(span) : Value.ABSENT),
+                                    isLogged ? "" : hasCause))
                     .setStartTimeUnixNano(tree.start(span))
                     .setEndTimeUnixNano(tree.end(span));
         }
         if (withFilter && isLogged) {
-            error.setLoggedFilter(
-                    LoggedExceptions.CONDITION
-                            + (type.isPresent() ? " && " + type.condition() : ""));
+            String ofType = type.isPresent() ? type.condition() : "";
+            error.setLoggedFilter(both(LoggedExceptions.CONDITION, both(ofType, hasCause)));
         }
         return error;
+    }
+
+    /** Joins two TraceQL conditions, either of which may be empty. */
+    private static String both(String a, String b) {
+        return a.isEmpty() || b.isEmpty() ? a + b : a + " && " + b;
+    }
+
+    /** The cause of a wrapper exception, unless the wrapper's message already has it. */
+    private Optional<RootCause> rootCause() {
+        if (exceptionEvent < 0 || !RootCause.mayBeWrapper(type.text(), message.text())) {
+            return Optional.empty();
+        }
+        return RootCause.in(texts.ofEvent(exceptionEvent, "exception.stacktrace").text())
+                .filter(
+                        root ->
+                                !message.text()
+                                        .contains(
+                                                root.message().isEmpty()
+                                                        ? root.type()
+                                                        : root.message()));
     }
 
     /**

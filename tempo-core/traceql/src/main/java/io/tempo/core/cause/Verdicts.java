@@ -130,6 +130,7 @@ public final class Verdicts {
     private Verdict.Origin origin(SpanTree tree, Cause cause, int span, int first) {
         TraceCause error = reader.describe(tree, cause, span, false);
         SpanError own = SpanError.of(tree, texts, span);
+        SpanError alone = own.withoutLog().orElse(own);
         Set<Verdict.Trait> traits = EnumSet.allOf(Verdict.Trait.class);
         traits.removeIf(
                 trait ->
@@ -137,9 +138,9 @@ public final class Verdicts {
                             case CAUSE -> span == cause.span();
                             case UNCERTAIN -> error.getUncertain();
                             case LACKS_CALLEE -> error.getLacksCallee();
-                            case TIMEOUT -> own.isTimeout();
-                            case HANG_UP -> own.isHangUp();
-                            case CANCELLATION -> own.isCancellation();
+                            case TIMEOUT -> alone.isTimeout();
+                            case HANG_UP -> alone.isHangUp();
+                            case CANCELLATION -> alone.isCancellation();
                             case UNANSWERED -> own.isUnansweredCall();
                             case TEXT -> own.hasText();
                         });

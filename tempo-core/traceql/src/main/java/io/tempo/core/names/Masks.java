@@ -36,6 +36,9 @@ public final class Masks {
                     "(?<=[:=]"
                         + " ?)(?:\"[^\"\\s]{1,80}\"|'[^'\\s]{1,80}')(?=[.)]?$)|(?<=\\)=)\\([^()]{1,80}\\)");
 
+    /** Matches a statement that a framework appends to the database's message, with its values. */
+    private static final Pattern STATEMENT = Pattern.compile("(?s)(?<=[ (]SQL: ).+?(?=\\)?$)");
+
     private static final Pattern URL_QUERY = Pattern.compile("(?s)(?<=[\\w/])\\?[\\w%$].*");
 
     private static final Pattern MAIL_ADDRESS =
@@ -80,7 +83,8 @@ public final class Masks {
      * <n> not found}.
      */
     public static String ofMessage(String message) {
-        return WORD.matcher(INPUT.matcher(message).replaceAll(VALUE))
+        String withoutSql = STATEMENT.matcher(message).replaceFirst(VALUE);
+        return WORD.matcher(INPUT.matcher(withoutSql).replaceAll(VALUE))
                 .replaceAll(
                         word -> {
                             String text = word.group(1);
@@ -256,15 +260,22 @@ public final class Masks {
         if (!PLACEHOLDER.matcher(masked).find()) {
             return field + " = " + literal(masked);
         }
-        String regex =
-                SPECIAL.matcher(masked)
-                        .replaceAll("\\\\$0")
-                        .replace(NUMBER, "[0-9.]+")
-                        .replace(ID, "[\\w.@-]+")
-                        .replace(VALUE, "(?s:.+)")
-                        .replaceAll(REPLACED + "+", ".+")
-                        .replaceFirst("…$", "(?s:.*)");
-        return field + " =~ " + literal(regex);
+        return field + " =~ " + literal(regexOf(masked));
+    }
+
+    /** As {@link #condition}, for a text that is only a part of the field's value. */
+    public static String containing(String field, String masked) {
+        return field + " =~ " + literal("(?s:.*)" + regexOf(masked) + "(?s:.*)");
+    }
+
+    private static String regexOf(String masked) {
+        return SPECIAL.matcher(masked)
+                .replaceAll("\\\\$0")
+                .replace(NUMBER, "[0-9.]+")
+                .replace(ID, "[\\w.@-]+")
+                .replace(VALUE, "(?s:.+)")
+                .replaceAll(REPLACED + "+", ".+")
+                .replaceFirst("…$", "(?s:.*)");
     }
 
     /** Quotes a text as a TraceQL string literal. */

@@ -2,7 +2,7 @@ package io.tempo.core.names;
 
 import static io.tempo.core.names.NameList.NONE;
 
-import io.tempo.core.columns.ParentResolver;
+import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -288,7 +288,7 @@ public final class Operations {
             if (route == NONE) {
                 continue;
             }
-            parents = parents == null ? ParentResolver.parentsOf(table) : parents;
+            parents = parents == null ? CallParents.of(table) : parents;
             int above = parents[span];
             for (int depth = 0; above >= 0 && isInner(above) && depth < MAX_ROUTE_DEPTH; depth++) {
                 above = parents[above];

@@ -8,6 +8,7 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.ServiceStats;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.model.TraceId;
 
 import java.util.Arrays;
@@ -112,7 +113,12 @@ final class Candidates {
     }
 
     private boolean isInWindow(SearchRequest request, int trace) {
-        return request.overlaps(starts[trace], durations[trace]);
+        TraceTable timed = VisibleSpans.forTimeRange(table);
+        return timed.equals(table)
+                ? request.overlaps(starts[trace], durations[trace])
+                : request.overlaps(
+                        timed.numbers(NumberField.TRACE_START)[trace],
+                        timed.numbers(NumberField.TRACE_DURATION)[trace]);
     }
 
     /**

@@ -2,8 +2,14 @@ package io.tempo.core.search;
 
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.VisibleSpans;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Intrinsic;
+import io.tempo.core.traceql.LogRecordConditions;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.Scope;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.QueryPlan;
@@ -21,8 +27,12 @@ public final class MatchingTraces {
     private final long startNanos;
     private final long endNanos;
 
-    private MatchingTraces(QueryPlan plan, long startNanos, long endNanos) {
+    private final boolean findsLoneRecords;
+
+    private MatchingTraces(
+            QueryPlan plan, long startNanos, long endNanos, boolean findsLoneRecords) {
         this.plan = plan;
+        this.findsLoneRecords = findsLoneRecords;
         this.startNanos = startNanos;
         this.endNanos = endNanos;
     }
@@ -34,12 +44,33 @@ public final class MatchingTraces {
      * @throws TraceQlException if it is a metrics query
      */
     public static MatchingTraces of(Query query) {
-        return new MatchingTraces(QueryPlan.of(query), 0, 0);
+        return new MatchingTraces(QueryPlan.of(query), 0, 0, false);
     }
 
     /** The traces that a pipeline finds, without a time range. */
     public static MatchingTraces of(Pipeline pipeline) {
-        return new MatchingTraces(QueryPlan.of(pipeline), 0, 0);
+        return new MatchingTraces(QueryPlan.of(pipeline), 0, 0, false);
+    }
+
+    /**
+     * The traces that retention or a redaction deletes with a query. If it only tests resources or
+     * trace ids, these include the traces that have nothing but log records, which would otherwise
+     * outlive the spans of their service.
+     */
+    public static MatchingTraces forDeletion(Query query) {
+        QueryPlan plan = QueryPlan.of(query);
+        boolean isOfResources =
+                plan.pipeline().stages().stream().allMatch(SpansetFilter.class::isInstance)
+                        && !plan.readsAllAttributes()
+                        && plan.fieldsRead().stream().allMatch(MatchingTraces::isOfResourceOrId);
+        return new MatchingTraces(plan, 0, 0, isOfResources);
+    }
+
+    private static boolean isOfResourceOrId(FieldExpression.Field field) {
+        return switch (field) {
+            case FieldExpression.Attribute attribute -> attribute.scope() == Scope.RESOURCE;
+            case FieldExpression.IntrinsicField named -> named.intrinsic() == Intrinsic.TRACE_ID;
+        };
     }
 
     /** The columns that {@link #in} is expected to read. */
@@ -54,7 +85,7 @@ public final class MatchingTraces {
 
     /** Those of them that overlap a window; unix nanoseconds, both included. */
     public MatchingTraces between(long newStartNanos, long newEndNanos) {
-        return new MatchingTraces(plan, newStartNanos, newEndNanos);
+        return new MatchingTraces(plan, newStartNanos, newEndNanos, findsLoneRecords);
     }
 
     /**
@@ -74,6 +105,18 @@ public final class MatchingTraces {
 
     /** As {@link #in}, but throws {@link UncheckedIOException}. */
     public BitSet find(TraceTable table) {
+        BitSet found = find(plan, table);
+        if (findsLoneRecords && table.mayHaveLogRecords()) {
+            int[] first = VisibleSpans.of(table).traceSpanStart();
+            find(plan.seeingRecords(List.of(LogRecordConditions.ANY_RECORD)), table).stream()
+                    .filter(trace -> first[trace] == first[trace + 1])
+                    .forEach(found::set);
+        }
+        return found;
+    }
+
+    private BitSet find(QueryPlan plan, TraceTable stored) {
+        TraceTable table = plan.view(stored);
         BitSet found = new BitSet();
         if (plan.isConstantFalse()) {
             return found;

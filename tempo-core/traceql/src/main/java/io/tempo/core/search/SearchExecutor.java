@@ -64,7 +64,7 @@ public final class SearchExecutor implements TraceSearch {
     public void evaluate(
             TraceTable table, SearchRequest request, TopTraces result, SearchStats stats) {
         if (!plan.isConstantFalse()) {
-            new TableSearch(plan, details, table, request, result).run(positionsFrom, stats);
+            new TableSearch(plan, details, plan.view(table), request, result).run(positionsFrom, stats);
         }
     }
 

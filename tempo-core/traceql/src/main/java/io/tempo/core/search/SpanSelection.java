@@ -4,6 +4,7 @@ import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.traceql.FieldExpression.Literal;
+import io.tempo.core.traceql.LogRecordConditions;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
@@ -17,6 +18,7 @@ import java.util.List;
 /** The spans of a table whose tags are asked for, and what belongs to them. For one thread. */
 final class SpanSelection {
 
+    /** Without a filter, tags come from dictionaries and indexes, which include log records. */
     private static final QueryPlan ALL =
             QueryPlan.of(
                     new Pipeline(
@@ -24,7 +26,8 @@ final class SpanSelection {
                                     new SpansetFilter(
                                             new Literal(Static.TRUE, Position.NONE),
                                             Position.NONE)),
-                            Position.NONE));
+                            Position.NONE))
+                    .seeingRecords(List.of(LogRecordConditions.ANY_RECORD));
 
     private final TraceTable table;
     private final Bits spans;
@@ -36,7 +39,13 @@ final class SpanSelection {
         this.everything = !spans.isEmpty() && spans.count() == table.spanCount();
     }
 
+    /** The table whose spans {@link #of} selects; {@code filter} is null for all spans. */
+    static TraceTable view(TraceTable table, QueryPlan filter) {
+        return (filter == null ? ALL : filter).view(table);
+    }
+
     /**
+     * @param table a {@link #view}
      * @param filter a plan that only filters; null for all spans
      */
     static SpanSelection of(TraceTable table, QueryPlan filter, SearchRequest request) {
@@ -62,7 +71,7 @@ final class SpanSelection {
         List<TableColumn> columns =
                 plan.filterColumns(table, request.startNanos(), request.endNanos());
         columns.addAll(more);
-        table.readAhead(columns);
+        plan.view(table).readAhead(columns);
         return true;
     }
 

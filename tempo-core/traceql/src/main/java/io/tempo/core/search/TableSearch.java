@@ -189,7 +189,7 @@ final class TableSearch {
             this.source = source;
             this.traces = traces;
             this.evaluated = evaluated;
-            this.reader = hint.map(wanted -> new DetailsReader(source, wanted));
+            this.reader = hint.map(wanted -> new DetailsReader(source.stored(), wanted));
         }
 
         int indexOf(int trace) {

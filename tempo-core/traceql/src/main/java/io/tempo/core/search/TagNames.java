@@ -109,10 +109,11 @@ public final class TagNames {
             stats.add(table.traceCount(), 0, table.bytesRead());
             return;
         }
-        SpanSelection selection = SpanSelection.of(table, filter, request);
+        TraceTable view = SpanSelection.view(table, filter);
+        SpanSelection selection = SpanSelection.of(view, filter, request);
         if (!selection.isEmpty()) {
             for (AttributeScope scope : List.copyOf(names.keySet())) {
-                collect(table, selection, scope);
+                collect(view, selection, scope);
                 table.releaseAttributes(scope);
             }
         }

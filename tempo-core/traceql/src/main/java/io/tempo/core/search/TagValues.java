@@ -1,11 +1,13 @@
 package io.tempo.core.search;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Intrinsic;
+import io.tempo.core.traceql.LogRecordConditions;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.SpanKind;
@@ -62,7 +64,7 @@ public final class TagValues {
      */
     public TagValues(Field field, QueryPlan filter, int limit, long maxBytes) {
         this.field = field;
-        this.filter = filter;
+        this.filter = filter == null ? null : filter.seeingRecords(LogRecordConditions.ofValues(field));
         this.limit = limit;
         this.maxBytes = maxBytes;
         keywords(field).forEach(word -> add(new TypedValue(TypedValue.KEYWORD, word)));
@@ -119,16 +121,17 @@ public final class TagValues {
             stats.add(table.traceCount(), 0, table.bytesRead());
             return;
         }
-        SpanSelection selection = SpanSelection.of(table, filter, request);
+        TraceTable view = SpanSelection.view(table, filter);
+        SpanSelection selection = SpanSelection.of(view, filter, request);
         if (!selection.isEmpty()) {
-            new TagValueReader(table, selection, this).read(field);
+            new TagValueReader(view, selection, this).read(field);
         }
         stats.add(table.traceCount(), selection.size(), table.bytesRead());
     }
 
     /** Adds a value; tells whether there is room for more. */
     public synchronized boolean add(TypedValue value) {
-        if (!full && values.add(value)) {
+        if (!full && !isNameOfRecords(value) && values.add(value)) {
             bytes += value.value().getBytes(StandardCharsets.UTF_8).length;
             full = limit > 0 && values.size() >= limit || maxBytes > 0 && bytes >= maxBytes;
             growth.accept(memoryBytes());
@@ -148,7 +151,13 @@ public final class TagValues {
 
     /** Whether a value has been collected. */
     public synchronized boolean knows(TypedValue value) {
-        return values.contains(value);
+        return values.contains(value) || isNameOfRecords(value);
+    }
+
+    private boolean isNameOfRecords(TypedValue value) {
+        return field instanceof IntrinsicField named
+                && named.intrinsic() == Intrinsic.NAME
+                && value.value().equals(LoggedExceptions.SPAN_NAME);
     }
 
     /** Whose values these are. */

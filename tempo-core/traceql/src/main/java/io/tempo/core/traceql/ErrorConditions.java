@@ -1,6 +1,5 @@
 package io.tempo.core.traceql;
 
-import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -63,16 +62,10 @@ public final class ErrorConditions {
                         new IntrinsicField(Intrinsic.SPAN_OUTCOME, at),
                         new Literal(OK, at),
                         at);
-        FieldExpression isLogged =
-                new BinaryOperation(
-                        Operator.EQUAL,
-                        new IntrinsicField(Intrinsic.NAME, at),
-                        new Literal(new Static.StringValue(LoggedExceptions.SPAN_NAME), at),
-                        at);
         String outcome = onTraceOutcome.right().text();
         return Stream.of("ok", "handled", "background")
                         .anyMatch(word -> new Static.StringValue(word).text().equals(outcome))
-                ? new BinaryOperation(Operator.OR, hasError, isLogged, at)
+                ? new BinaryOperation(Operator.OR, hasError, LogRecordConditions.ANY_RECORD, at)
                 : hasError;
     }
 

@@ -70,9 +70,13 @@ public final class SpanRelations {
      * trace is split. Each is a pipeline of one stage. There may be none.
      */
     public static List<Pipeline> fragmentFilters(Query query) {
+        List<FieldExpression> ofFunctions =
+                query.metrics()
+                        .flatMap(one -> LogRecordConditions.in(one.function()).stream())
+                        .toList();
         List<FieldExpression> required =
                 query.pipelines()
-                        .map(SpanRelations::required)
+                        .map(one -> required(one, new LogRecordConditions(one, ofFunctions)))
                         .reduce(SpanRelations::either)
                         .orElse(List.of());
         return required.stream()
@@ -174,22 +178,27 @@ public final class SpanRelations {
         return operands.reversed();
     }
 
-    private static List<FieldExpression> required(Pipeline pipeline) {
-        return pipeline.stages().stream().flatMap(stage -> required(stage).stream()).toList();
+    private static List<FieldExpression> required(Pipeline pipeline, LogRecordConditions asked) {
+        return pipeline.stages().stream().flatMap(one -> required(one, asked).stream()).toList();
     }
 
-    private static List<FieldExpression> required(Stage stage) {
+    private static List<FieldExpression> required(Stage stage, LogRecordConditions asked) {
         return switch (stage) {
-            case SpansetFilter filter -> required(filter.expression());
+            case SpansetFilter filter when asked.of(filter).isEmpty() ->
+                    required(filter.expression());
+            case SpansetFilter filter ->
+                    required(filter.expression()).stream().map(LogRecordConditions::alone).toList();
             case SpansetOperation both when both.operator() == SpansetOperator.OR ->
-                    either(required(both.left()), required(both.right()));
+                    either(required(both.left(), asked), required(both.right(), asked));
             case SpansetOperation both
                     when both.operator().form() == SpansetOperator.Form.NEGATED ->
-                    required(both.right());
+                    required(both.right(), asked);
             case SpansetOperation both ->
-                    Stream.concat(required(both.left()).stream(), required(both.right()).stream())
+                    Stream.concat(
+                                    required(both.left(), asked).stream(),
+                                    required(both.right(), asked).stream())
                             .toList();
-            case WrappedPipeline wrapped -> required(wrapped.pipeline());
+            case WrappedPipeline wrapped -> required(wrapped.pipeline(), asked);
             case Stage.ScalarFilter _, Stage.GroupBy _, Stage.Coalesce _, Stage.Select _ ->
                     List.of();
         };

@@ -6,7 +6,6 @@ import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.counts.Stratum;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.names.Masks;
 import io.tempo.core.names.Operations;
 import io.tempo.core.names.Services;
 import io.tempo.core.tempopb.TraceCause;
@@ -170,7 +169,8 @@ final class ErrorGroup {
         String message =
                 key.message().isEmpty() || key.message().equals(ErrorKey.OTHER_MESSAGES)
                         ? ""
-                        : " && " + Masks.condition(error.getMessageField(), key.message());
+                        : " && "
+                                + ErrorKey.messageCondition(error.getMessageField(), key.message());
         String spans = String.join(" && ", conditions);
         // The operator &>> keeps both the span and its logged exception, so the filter can be
         // applied to its own result.

@@ -2,6 +2,7 @@ package io.tempo.core.index.file;
 
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.model.AttributeScope;
 
 import java.io.Closeable;
@@ -44,21 +45,26 @@ public interface IndexPart {
     /** Passes a row group to builders. Each attribute is decoded once, and released afterwards. */
     static void addRowGroup(List<Builder> builders, int rowGroup, TraceTable table, IndexWriter out)
             throws IOException {
+        TraceTable spans = VisibleSpans.of(table);
         // Any order works. The rows come first since they judge traces anyway, and the table
         // keeps their outcomes for the others.
         for (Builder builder : builders.reversed()) {
-            builder.add(rowGroup, table);
+            builder.add(rowGroup, builder.seesLogRecords() ? table : spans);
         }
-        table.releaseIntrinsics();
+        spans.releaseIntrinsics();
         for (AttributeScope scope : AttributeScope.values()) {
             for (String key : table.attributeKeys(scope)) {
                 TraceTable.AttributeEntries entries =
                         Objects.requireNonNullElse(
                                 table.attributeEntries(scope, key),
                                 TraceTable.AttributeEntries.NONE);
-                builders.forEach(builder -> builder.addAttribute(scope, key, entries));
+                TraceTable.AttributeEntries visible =
+                        spans instanceof VisibleSpans view ? view.visible(scope, entries) : entries;
+                for (Builder builder : builders) {
+                    builder.addAttribute(scope, key, builder.seesLogRecords() ? entries : visible);
+                }
             }
-            table.releaseAttributes(scope);
+            spans.releaseAttributes(scope);
         }
         for (Builder builder : builders) {
             builder.endRowGroup(out);
@@ -67,6 +73,14 @@ public interface IndexPart {
 
     /** The part of one block in the making. For one thread. */
     interface Builder extends Closeable {
+        /**
+         * Whether its tables and attributes include log records. A part that counts spans must not
+         * see them; one that excludes row groups must, for the queries that ask for them.
+         */
+        default boolean seesLogRecords() {
+            return false;
+        }
+
         /** Begins a row group. They come in order, and all builders share the table. */
         void add(int rowGroup, TraceTable table) throws IOException;
 

@@ -13,6 +13,12 @@ public final class IndexVersionException extends IOException {
         this.version = version;
     }
 
+    /** A file of an earlier release that is not usable for a reason other than its container. */
+    public IndexVersionException(String key, String reason) {
+        super("index file " + key + " is outdated: " + reason);
+        this.version = 0;
+    }
+
     /** Whether the file is to be made again. That of a later release is left to that release. */
     public boolean isEarlier() {
         return version < IndexHead.VERSION;

@@ -103,7 +103,7 @@ final class FlatPages {
                     CONCURRENT_READS,
                     read -> {
                         Iterator<StoredPage> stored =
-                                file.fetch(FlatTablePart.DIRECTORIES, read).iterator();
+                                file.fetch(FlatTablePart.directories(file), read).iterator();
                         read.forEach(page -> fetched.put(page, stored.next()));
                     });
         } finally {

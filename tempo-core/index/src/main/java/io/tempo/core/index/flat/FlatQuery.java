@@ -35,6 +35,7 @@ public final class FlatQuery {
     private final Optional<TimeAxis> axis;
     private final boolean comparesAttributes;
     private final boolean namesOperations;
+    private final boolean seesRecords;
 
     private FlatQuery(
             List<QueryPlan> plans, List<TableColumn> columns, Optional<MetricsPlan> metrics) {
@@ -42,6 +43,7 @@ public final class FlatQuery {
         RowFilter.tests(filter).forEach(test -> names.add(test.name()));
         this.axis = metrics.map(plan -> plan.request().axis());
         this.comparesAttributes = metrics.filter(MetricsPlan::comparesAttributes).isPresent();
+        this.seesRecords = plans.stream().anyMatch(QueryPlan::seesRecords);
         this.namesOperations = columns.containsAll(Operations.COLUMNS);
         if (comparesAttributes) {
             Collections.addAll(
@@ -128,6 +130,11 @@ public final class FlatQuery {
     /** Whether it may read {@code span:operation}. */
     boolean namesOperations() {
         return namesOperations;
+    }
+
+    /** Whether it asks for log records, which flat tables lack. */
+    boolean seesRecords() {
+        return seesRecords;
     }
 
     RowFilter filter() {

@@ -4,6 +4,7 @@ import com.google.common.collect.Sets;
 
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.model.TraceIds;
@@ -97,14 +98,18 @@ public final class FlatScan {
      * Fetches the dictionaries that a query needs of the index, and verifies their checksums.
      *
      * @param file the index of the block alone
-     * @param rowGroup all traces of the row group with that {@code number}
+     * @param stored all traces of the row group with that {@code number}
      * @return empty if the table lacks something, so that the row group has to be scanned
      * @throws IOException if the index is missing or damaged
      */
     public static Optional<FlatScan> open(
-            FlatQuery query, IndexFile file, int number, TraceTable rowGroup, ReadGate gate)
+            FlatQuery query, IndexFile file, int number, TraceTable stored, ReadGate gate)
             throws IOException {
-        if (!FlatTablePart.isIn(file) || !query.fits(rowGroup)) {
+        boolean omitsRecords = FlatTablePart.omitsRecords(file);
+        TraceTable rowGroup = omitsRecords ? VisibleSpans.of(stored) : stored;
+        if (!FlatTablePart.isIn(file)
+                || !query.fits(rowGroup)
+                || (omitsRecords && query.seesRecords() && stored.mayHaveLogRecords())) {
             return Optional.empty();
         }
         FlatDirectory directory;
@@ -112,7 +117,7 @@ public final class FlatScan {
         try {
             directory =
                     file.decoded(
-                            FlatTablePart.DIRECTORIES,
+                            FlatTablePart.directories(file),
                             number,
                             FlatDirectory.class,
                             page -> FlatDirectory.decode(page, file.size()));

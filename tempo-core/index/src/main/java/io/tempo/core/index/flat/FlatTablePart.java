@@ -16,6 +16,12 @@ public final class FlatTablePart implements IndexPart {
     /** One {@link FlatDirectory} for each row group. */
     static final String DIRECTORIES = "flat.1";
 
+    /**
+     * The same for a block with log records, which its tables leave out. Release 0.8 would join
+     * such rows to the wrong spans of the block, so it must not find them.
+     */
+    private static final String WITHOUT_RECORDS = "flat.2";
+
     private static final double SHARE_OF_BLOCK = 0.1;
 
     /** The table may grow by this factor into what the value index leaves of its share. */
@@ -26,12 +32,23 @@ public final class FlatTablePart implements IndexPart {
 
     /** Whether the file has flat tables, which a day file does not. */
     static boolean isIn(IndexFile file) {
-        return file.pageCount(DIRECTORIES) == file.rowGroups();
+        return file.pageCount(directories(file)) == file.rowGroups();
+    }
+
+    /** The name of the part in a file. */
+    static String directories(IndexFile file) {
+        return omitsRecords(file) ? WITHOUT_RECORDS : DIRECTORIES;
+    }
+
+    /** Whether the block may have log records, which have no rows in its flat tables. */
+    static boolean omitsRecords(IndexFile file) {
+        return file.pageCount(WITHOUT_RECORDS) > 0;
     }
 
     @Override
     public Builder builder(BlockReader block, long memoryBytes) {
         double traceBytes = (double) block.meta().size() / Math.max(1, block.meta().totalObjects());
+        String part = block.mayHaveLogRecords() ? WITHOUT_RECORDS : DIRECTORIES;
         return new Builder() {
             private FlatTableBuilder current;
             private long share;
@@ -54,8 +71,7 @@ public final class FlatTablePart implements IndexPart {
             @Override
             public void endRowGroup(IndexWriter out) throws IOException {
                 out.headPage(
-                        DIRECTORIES,
-                        current.write(out, LEAST_BYTES + share + out.unusedBytes()).encode());
+                        part, current.write(out, LEAST_BYTES + share + out.unusedBytes()).encode());
                 current = null;
             }
 

@@ -4,6 +4,7 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.rollup.RollupRead.Use;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
+import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.metrics.Aggregation;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.PartialSeries;
@@ -41,7 +42,9 @@ public final class RollupQuery {
         List<Aggregation> all = plan.aggregations();
         List<ViewQuery> functions = all.stream().flatMap(a -> ViewQuery.of(a).stream()).toList();
         boolean needsExemplars = functions.stream().anyMatch(ViewQuery::hasExemplars);
-        return all.isEmpty() || functions.size() < all.size()
+        return all.isEmpty()
+                        || functions.size() < all.size()
+                        || plan.filters().stream().anyMatch(QueryPlan::seesRecords)
                 ? Optional.empty()
                 : Optional.of(new RollupQuery(plan, functions, needsExemplars));
     }

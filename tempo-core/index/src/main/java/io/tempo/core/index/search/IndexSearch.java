@@ -1,5 +1,6 @@
 package io.tempo.core.index.search;
 
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.search.TagNames;
@@ -7,6 +8,7 @@ import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.TraceQl;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -42,6 +44,15 @@ public final class IndexSearch {
 
     public IndexSearch(IndexFile file) {
         this.file = file;
+    }
+
+    /** Whether any row group may have a span with the name of log records. */
+    public boolean mayHaveLogRecords() throws IOException {
+        BitSet all = new BitSet();
+        all.set(0, file.rowGroups());
+        Condition named =
+                Conditions.of(TraceQl.parseAndValidate("{ " + LoggedExceptions.CONDITION + " }"));
+        return file.pageCount(Summary.PART) > 0 && !matching(all, Window.NONE, named).isEmpty();
     }
 
     /** The given row groups that have data in a window, and where a condition may hold. */

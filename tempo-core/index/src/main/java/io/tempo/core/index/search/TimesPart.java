@@ -50,6 +50,11 @@ public final class TimesPart implements IndexPart {
         PageOutput page = new PageOutput();
         return new Builder() {
             @Override
+            public boolean seesLogRecords() {
+                return true;
+            }
+
+            @Override
             public void add(int rowGroup, TraceTable table) {
                 RowGroupTimes.of(table).write(page);
             }

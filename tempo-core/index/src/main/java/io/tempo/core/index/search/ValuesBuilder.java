@@ -5,6 +5,7 @@ import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.search.FieldCollector.Hashed;
@@ -93,6 +94,11 @@ final class ValuesBuilder implements IndexPart.Builder {
     }
 
     @Override
+    public boolean seesLogRecords() {
+        return true;
+    }
+
+    @Override
     public void add(int rowGroup, TraceTable table) throws IOException {
         this.rowGroup = rowGroup;
         this.table = table;
@@ -171,7 +177,8 @@ final class ValuesBuilder implements IndexPart.Builder {
         FieldNames.DURATIONS.forEach(
                 (intrinsic, field) -> {
                     collector.begin(rowGroup, ByteStrings.EMPTY, stripes(table, intrinsic));
-                    collector.addBounds(table.numbers(field), owners(table, intrinsic));
+                    long[] durations = VisibleSpans.withRecords(table).numbers(field);
+                    collector.addBounds(durations, owners(table, intrinsic));
                     collector.end(intrinsic.text(), summary);
                 });
     }

@@ -10,8 +10,8 @@ import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceOutcomes;
 import io.tempo.core.cause.Verdict;
 import io.tempo.core.cause.Verdicts;
+import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.LoggedExceptions;
-import io.tempo.core.columns.ParentResolver;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
@@ -125,7 +125,7 @@ final class RowBuilder {
     RowBuilder(TraceTable table) {
         this.table = table;
         firstSpan = table.traceSpanStart();
-        parents = ParentResolver.parentsOf(table);
+        parents = CallParents.of(table);
         ids = table.numbers(NumberField.SPAN_ID);
         parentIds = table.numbers(NumberField.SPAN_PARENT_ID);
         starts = table.numbers(NumberField.SPAN_START);
@@ -221,7 +221,7 @@ final class RowBuilder {
      * parent is missing, other spans, and logged exceptions.
      */
     private int rank(int span) {
-        return !hasRow(span) ? 3 : parentIds[span] == 0 ? 0 : parents[span] < 0 ? 1 : 2;
+        return !hasRow(span) ? 3 : parents[span] >= 0 ? 2 : parentIds[span] == 0 ? 0 : 1;
     }
 
     /**

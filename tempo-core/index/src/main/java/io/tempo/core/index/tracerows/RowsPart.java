@@ -86,6 +86,11 @@ public final class RowsPart implements IndexPart {
             private TableRows current;
 
             @Override
+            public boolean seesLogRecords() {
+                return true;
+            }
+
+            @Override
             public void add(int rowGroup, TraceTable table) {
                 current = TableRows.of(table);
                 RowSums.add(current, sums);

@@ -1,8 +1,8 @@
 package io.tempo.core.index.tracerows;
 
+import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.IntSort;
 import io.tempo.core.columns.LoggedExceptions;
-import io.tempo.core.columns.ParentResolver;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.traceql.SpanKind;
@@ -34,7 +34,7 @@ final class SelfTimes {
 
     SelfTimes(TraceTable table, SpanTypes types) {
         this.types = types;
-        parents = ParentResolver.parentsOf(table);
+        parents = CallParents.of(table);
         starts = table.numbers(NumberField.SPAN_START);
         durations = table.numbers(NumberField.SPAN_DURATION);
         isLogged = LoggedExceptions.spansOf(table);

@@ -1,7 +1,7 @@
 package io.tempo.core.index.tracerows;
 
 import io.tempo.core.calls.Calls;
-import io.tempo.core.columns.ParentResolver;
+import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -55,7 +55,7 @@ final class SpanTypes {
     private final double[] adjustedCounts;
 
     SpanTypes(TraceTable table) {
-        parents = ParentResolver.parentsOf(table);
+        parents = CallParents.of(table);
         kinds = table.numbers(NumberField.SPAN_KIND);
         parentIds = table.numbers(NumberField.SPAN_PARENT_ID);
         statuses = table.numbers(NumberField.SPAN_STATUS);
@@ -115,7 +115,7 @@ final class SpanTypes {
         int flags =
                 kind.ordinal()
                         | outcomes.apply(span).ordinal() << 3
-                        | (parentIds[span] == 0 ? 1 << 6 : 0)
+                        | (isRoot(span) ? 1 << 6 : 0)
                         | (!isOutgoing && reportsSuccess(span) ? 1 << 7 : 0)
                         | (isDatabase(span, kind) ? 1 << 8 : 0)
                         | (isPoll(span, kind) ? 1 << 12 : 0);
@@ -134,6 +134,11 @@ final class SpanTypes {
         return hash + Double.doubleToRawLongBits(adjustedCount(span));
     }
 
+    /** A server that shares the id of its client has a parent even without a parent id. */
+    private boolean isRoot(int span) {
+        return parentIds[span] == 0 && parents[span] < 0;
+    }
+
     private static long mix(long hash, int first, int second) {
         return TraceOrder.mix(hash + 1 + ((long) first << Integer.SIZE | second));
     }
@@ -147,7 +152,7 @@ final class SpanTypes {
                 operations.of(span),
                 kind,
                 outcomes.apply(span),
-                parentIds[span] == 0,
+                isRoot(span),
                 isOutgoing || reportsSuccess(span),
                 isDatabase(span, kind),
                 isPoll(span, kind),

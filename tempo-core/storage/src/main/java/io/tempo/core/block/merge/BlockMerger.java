@@ -124,6 +124,9 @@ public final class BlockMerger {
                     write(plan, memoryBytes);
                 }
             }
+            if (block != null && inputs.stream().anyMatch(BlockReader::mayHaveLogRecords)) {
+                block.noteLogRecords();
+            }
             BlockMeta meta = block == null ? null : block.finish();
             return new Merged(meta, joinedTraces, droppedTraces, duplicateSpans);
         } finally {

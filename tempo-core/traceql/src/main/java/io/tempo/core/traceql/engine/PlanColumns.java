@@ -93,6 +93,7 @@ public final class PlanColumns {
             case Column.Computed.SERVICE -> columns.addAll(Services.COLUMNS);
             case Column.Computed.PARENT_SERVICE -> {
                 columns.addAll(TREE);
+                columns.add(NumberField.SPAN_KIND);
                 columns.addAll(Services.COLUMNS);
             }
             case Column.Computed.TRACE_OUTCOME -> columns.addAll(TraceOutcomes.COLUMNS);

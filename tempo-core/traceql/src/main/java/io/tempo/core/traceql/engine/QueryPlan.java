@@ -3,7 +3,9 @@ package io.tempo.core.traceql.engine;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.LogRecordConditions;
 import io.tempo.core.traceql.MetricsExpression;
 import io.tempo.core.traceql.MetricsMath;
 import io.tempo.core.traceql.Pipeline;
@@ -28,9 +30,15 @@ public final class QueryPlan {
     private final CompiledRegexes regexes = new CompiledRegexes();
     private final DisplayedFields displayed;
     private final boolean sameChild;
+    private final LogRecordConditions records;
 
     private QueryPlan(Pipeline pipeline) {
+        this(pipeline, List.of());
+    }
+
+    private QueryPlan(Pipeline pipeline, List<FieldExpression> furtherRecords) {
         this.pipeline = pipeline;
+        this.records = new LogRecordConditions(pipeline, furtherRecords);
         this.displayed = DisplayedFields.of(pipeline, regexes);
         this.sameChild = isConjunctive(pipeline);
     }
@@ -58,6 +66,24 @@ public final class QueryPlan {
     /** Plans a pipeline alone. */
     public static QueryPlan of(Pipeline pipeline) {
         return new QueryPlan(pipeline);
+    }
+
+    /** The same plan, whose filters also see the log records that meet any of some conditions. */
+    public QueryPlan seeingRecords(List<FieldExpression> conditions) {
+        return conditions.isEmpty() ? this : new QueryPlan(pipeline, conditions);
+    }
+
+    /** Whether a log record can pass any of its filters. */
+    public boolean seesRecords() {
+        return !records.isEmpty();
+    }
+
+    /**
+     * A table as this plan sees it; see {@link VisibleSpans}. The spans of an evaluation are
+     * numbered as in this table.
+     */
+    public TraceTable view(TraceTable table) {
+        return seesRecords() ? VisibleSpans.withRecords(table) : VisibleSpans.of(table);
     }
 
     /**
@@ -125,9 +151,11 @@ public final class QueryPlan {
      * window is as for {@link #evaluate}.
      */
     public boolean mayMatch(TraceTable table, long startNanos, long endNanos) {
-        TableContext context = new TableContext(table, regexes, () -> false);
-        return WindowOverlap.of(table, startNanos, endNanos) != WindowOverlap.NONE
-                && !new StageNode.Sequence(context, pipeline, sameChild).isImpossible();
+        if (WindowOverlap.of(table, startNanos, endNanos) == WindowOverlap.NONE) {
+            return false;
+        }
+        TableContext context = new TableContext(view(table), regexes, records, () -> false);
+        return !new StageNode.Sequence(context, pipeline, sameChild).isImpossible();
     }
 
     /** The columns that {@link #evaluate} is expected to read, in a new list. */
@@ -152,7 +180,7 @@ public final class QueryPlan {
     }
 
     /**
-     * Runs the plan's filters over a table.
+     * Runs the plan's filters over its {@linkplain #view view} of a table.
      *
      * @param startNanos only traces that overlap the window count; unix nanoseconds, included; 0
      *     together with {@code endNanos} 0 is no window
@@ -163,7 +191,7 @@ public final class QueryPlan {
      */
     public TableEvaluation evaluate(
             TraceTable table, long startNanos, long endNanos, BooleanSupplier cancelled) {
-        TableContext context = new TableContext(table, regexes, cancelled);
+        TableContext context = new TableContext(view(table), regexes, records, cancelled);
         return new TableEvaluation(context, pipeline, displayed, sameChild, startNanos, endNanos);
     }
 }

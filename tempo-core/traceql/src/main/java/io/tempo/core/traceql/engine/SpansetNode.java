@@ -30,7 +30,7 @@ abstract class SpansetNode extends StageNode {
     static SpansetNode bind(TableContext context, SpansetExpression expression, boolean sameChild) {
         return switch (expression) {
             case SpansetFilter filter ->
-                    new Filter(new PredicateBinder(context, sameChild).bind(filter.expression()));
+                    new Filter(context, filter, sameChild);
             case SpansetOperation operation
                     when operation.operator() == SpansetOperator.CHILD && context.table.isFlat() ->
                     bind(context, operation.right(), sameChild);
@@ -49,16 +49,21 @@ abstract class SpansetNode extends StageNode {
 
     /** {@code { … }}. */
     private static final class Filter extends SpansetNode {
+        private final TableContext context;
+        private final SpansetFilter filter;
         private final Predicate predicate;
         private Bits matching;
 
-        Filter(Predicate predicate) {
-            this.predicate = predicate;
+        Filter(TableContext context, SpansetFilter filter, boolean sameChild) {
+            this.context = context;
+            this.filter = filter;
+            this.predicate = new PredicateBinder(context, sameChild).bind(filter.expression());
         }
 
         @Override
         Bits prepare(Bits input) {
             matching = input.copy();
+            context.hideRecords(matching, filter);
             predicate.retain(matching);
             return matching;
         }

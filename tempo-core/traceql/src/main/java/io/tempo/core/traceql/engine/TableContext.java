@@ -4,11 +4,17 @@ import io.tempo.core.names.Operations;
 import io.tempo.core.names.Services;
 import io.tempo.core.calls.Calls;
 import io.tempo.core.cause.TraceOutcomes;
+import io.tempo.core.columns.CallParents;
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.ParentResolver;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.VisibleSpans;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.LogRecordConditions;
 import io.tempo.core.traceql.SearchWords;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -16,6 +22,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 
 /** A table and what is derived from it while a query runs over it. For one thread. */
 final class TableContext {
@@ -29,10 +36,16 @@ final class TableContext {
     private final Map<Column.Computed, StringColumn> computed =
             new EnumMap<>(Column.Computed.class);
     private Calls calls;
+    private final LogRecordConditions askedRecords;
+    private Bits records;
 
     TableContext(
-            TraceTable table, CompiledRegexes regexes, BooleanSupplier cancelled) {
+            TraceTable table,
+            CompiledRegexes regexes,
+            LogRecordConditions askedRecords,
+            BooleanSupplier cancelled) {
         this.table = table;
+        this.askedRecords = askedRecords;
         this.regexes = regexes;
         this.cancelled = cancelled;
     }
@@ -92,10 +105,13 @@ final class TableContext {
 
     private StringColumn compute(Column.Computed column) {
         return switch (column) {
-            case TRACE_OUTCOME -> TraceOutcomes.of(table);
+            case TRACE_OUTCOME -> TraceOutcomes.of(table.stored());
             case OPERATION -> Operations.of(table).column();
             case SERVICE -> new Services(table).column(spanCount(), span -> span);
-            case PARENT_SERVICE -> new Services(table).column(spanCount(), span -> parents()[span]);
+            case PARENT_SERVICE -> {
+                int[] callers = CallParents.of(table);
+                yield new Services(table).column(spanCount(), span -> callers[span]);
+            }
             case CALL_TARGET -> calls().targets();
             case CALL_OUTCOME -> calls().outcomes();
         };
@@ -106,6 +122,33 @@ final class TableContext {
             calls = Calls.of(table);
         }
         return calls;
+    }
+
+    /** The spans that are log records, if the table {@link TraceTable#mayHaveLogRecords}. */
+    Bits records() {
+        if (records == null) {
+            records = Bits.none(spanCount());
+            IntStream.range(0, spanCount()).filter(LoggedExceptions.spansOf(table)).forEach(records::set);
+        }
+        return records;
+    }
+
+    /** Removes the log records from some spans, except for those that a filter asks for. */
+    void hideRecords(Bits spans, SpansetFilter filter) {
+        if (!table.mayHaveLogRecords() || spans.isEmpty()) {
+            return;
+        }
+        Bits hidden = records().copy();
+        hidden.and(spans);
+        for (FieldExpression condition : askedRecords.of(filter)) {
+            if (hidden.isEmpty()) {
+                break;
+            }
+            Bits asked = hidden.copy();
+            new PredicateBinder(this, false).bind(condition).retain(asked);
+            hidden.andNot(asked);
+        }
+        spans.andNot(hidden);
     }
 
     /** Where the table has some words. */
@@ -154,8 +197,9 @@ final class TableContext {
             return Bits.all(spanCount());
         }
         Bits result = Bits.none(spanCount());
-        long[] starts = table.numbers(NumberField.TRACE_START);
-        long[] durations = table.numbers(NumberField.TRACE_DURATION);
+        TraceTable timed = VisibleSpans.forTimeRange(table);
+        long[] starts = timed.numbers(NumberField.TRACE_START);
+        long[] durations = timed.numbers(NumberField.TRACE_DURATION);
         int[] spans = table.traceSpanStart();
         for (int t = 0; t < table.traceCount(); t++) {
             if (Long.compareUnsigned(starts[t], endNanos) <= 0

@@ -55,10 +55,11 @@ final class WordMatches {
         this.words = words;
         this.spanHits = new Hits(context.spanCount());
         searchSpans();
-        searchChildren(Level.EVENT, Scope.EVENT);
+        Hits ofEvents = searchChildren(Level.EVENT, Scope.EVENT);
         searchChildren(Level.LINK, Scope.LINK);
         searchShared(Level.RESOURCE, Scope.RESOURCE);
         searchShared(Level.SCOPE, Scope.INSTRUMENTATION);
+        forgetRecordsWithout(ofEvents);
         this.spans = bestOfCompleteTraces();
         dictionary = ByteStrings.EMPTY;
         wordsOfString = new long[0];
@@ -98,10 +99,10 @@ final class WordMatches {
     }
 
     /** Events or links: a span has any number of them. */
-    private void searchChildren(Level level, Scope scope) {
+    private Hits searchChildren(Level level, Scope scope) {
         Hits hits = new Hits(context.owners(level));
         if (hits.owners == 0) {
-            return;
+            return hits;
         }
         searchAttributes(scope, hits);
         if (level == Level.EVENT) {
@@ -111,6 +112,21 @@ final class WordMatches {
         for (int s = 0; !hits.isEmpty() && s < spanHits.owners; s++) {
             for (int child = start[s]; child < start[s + 1]; child++) {
                 spanHits.addFrom(s, hits, child);
+            }
+        }
+        return hits;
+    }
+
+    /** A log record counts only if its exception has some of the words. */
+    private void forgetRecordsWithout(Hits ofEvents) {
+        if (spanHits.isEmpty() || !table.mayHaveLogRecords()) {
+            return;
+        }
+        Bits records = context.records();
+        int[] start = context.starts(Level.EVENT);
+        for (int s = records.next(0); s < records.size(); s = records.next(s + 1)) {
+            if (ofEvents.isEmpty() || start[s] == start[s + 1] || ofEvents.words[start[s]] == 0) {
+                spanHits.words[s] = 0;
             }
         }
     }

@@ -3,6 +3,7 @@ package io.tempo.core.traceql.metrics;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Hints;
@@ -237,7 +238,9 @@ public final class MetricsPlan {
                 columns.addAll(unit.columns(table));
             }
         }
-        table.readAhead(columns);
+        if (!columns.isEmpty()) {
+            VisibleSpans.of(table).readAhead(columns);
+        }
         return !columns.isEmpty();
     }
 
@@ -272,12 +275,13 @@ public final class MetricsPlan {
             if (unit.plan().isConstantFalse()) {
                 continue;
             }
+            TraceTable view = unit.plan().view(table);
             TableEvaluation evaluation =
-                    unit.plan().evaluate(table, startNanos(), endNanos(), cancelled);
+                    unit.plan().evaluate(view, startNanos(), endNanos(), cancelled);
             evaluation.skip(skipped);
             spans = Math.max(spans, evaluation.candidates().size());
             if (!evaluation.candidates().isEmpty()) {
-                result.unit(u).evaluate(table, evaluation, cancelled);
+                result.unit(u).evaluate(view, evaluation, cancelled);
             }
         }
         stats.add(table.traceCount(), spans, table.bytesRead());

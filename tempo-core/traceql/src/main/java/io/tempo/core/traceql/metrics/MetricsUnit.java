@@ -6,6 +6,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Hints;
+import io.tempo.core.traceql.LogRecordConditions;
 import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.engine.PlanColumns;
@@ -41,7 +42,7 @@ record MetricsUnit(
             Hints hints,
             int exemplars,
             MetricsRequest request) {
-        QueryPlan plan = QueryPlan.of(pipeline);
+        QueryPlan plan = QueryPlan.of(pipeline).seeingRecords(LogRecordConditions.in(function));
         Set<Field> fields = new LinkedHashSet<>();
         boolean hasExemplars =
                 switch (function) {
