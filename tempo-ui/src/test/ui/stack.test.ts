@@ -165,6 +165,20 @@ test('the members of a group of exceptions come before the group', () => {
   ]);
 });
 
+test('a Python stack trace that the server has shortened begins with its error', () => {
+  const cut = `Traceback (most recent call last):
+  File "/venv/site-packages/web/first.py", line 1, in step
+\t...
+    return await self.next()
+  File "/app/prices.py", line 3, in check
+ValueError: the price is negative`;
+  equal(shown(cut), [
+    'ValueError: the price is negative',
+    '> File "/app/prices.py", line 3, in check',
+    '[1 frame in web]',
+  ]);
+});
+
 test('the frames of PHP frameworks are folded', () => {
   const frames = '\n\tat Illuminate.Database.Connection.run(Connection.php:8)'.repeat(15);
   equal(shown(`PDOException: no such column${frames}\n\tat App.Orders.save(Orders.php:31)`), [

@@ -24,6 +24,8 @@ export interface Thrown {
 const MOST = { characters: 200_000, lines: 5000 };
 
 const OMITTED = /^\s*(?:\.\.\. \d+ (?:more|common frames omitted|lines matching)|--- End of stack trace from previous)/;
+/** The server puts this line in place of those that it cuts from a long stack trace. */
+const GAP = '\t...';
 const CAUSED_BY = /^(?:[Cc]aused by| *\[cause\]): /;
 const TRACEBACK = 'Traceback (most recent call last):';
 const PYTHON_CHAIN = /^(?:The above exception was the direct cause|During handling of the above exception)/;
@@ -78,7 +80,9 @@ function entriesOf(language: Language, lines: string[]): Entry[] {
     const length = frameLength(language, lines, at);
     const text = lines.slice(at, (at += Math.max(1, length))).join('\n');
     if (length === 0) {
-      entries.push({ kind: OMITTED.test(text) ? 'omitted' : 'text', text });
+      // A gap may end within a frame of Python, before its source line.
+      const isCut = text === GAP || (language === 'python' && entries.at(-1)?.kind === 'omitted' && /^ {4}/.test(text));
+      entries.push({ kind: isCut || OMITTED.test(text) ? 'omitted' : 'text', text });
     } else {
       const library = libraryOf(language, text);
       entries.push(library ? { kind: 'library', text, library } : { kind: 'application', text });
