@@ -315,7 +315,9 @@ final class BlockTraceTable implements TraceTable {
 
     @Override
     public boolean mayHaveLogRecords() {
-        if (rows.file.footerKeys().contains(BlockWriter.NO_LOG_RECORDS)) {
+        // Tempo takes no logs.
+        if (!rows.file.createdBy().equals(BlockWriter.CREATED_BY)
+                || rows.file.footerKeys().contains(BlockWriter.NO_LOG_RECORDS)) {
             return false;
         }
         int names = ScanLeaves.leaf(schema, StringField.SPAN_NAME);

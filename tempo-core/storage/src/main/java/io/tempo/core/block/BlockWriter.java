@@ -26,7 +26,7 @@ public final class BlockWriter implements AutoCloseable {
     /** With this key in the footer, queries need not look for log records among the span names. */
     static final String NO_LOG_RECORDS = "tempo.no_log_records";
 
-    private static final String CREATED_BY = "tempo-java";
+    static final String CREATED_BY = "tempo-java";
     private static final int REPLICATION_FACTOR = 1;
     private static final long NANOS = 1_000_000_000;
 

@@ -26,8 +26,9 @@ import java.util.List;
  * @param chunks per row group a chunk per leaf
  * @param size bytes of the footer, without the eight bytes after it
  * @param keys those of its key-value metadata
+ * @param createdBy the program that wrote the file; "" if it does not say
  */
-record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size, List<String> keys) {
+record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size, List<String> keys, String createdBy) {
 
     private static final int BYTES_PER_CHUNK = 140;
 
@@ -165,7 +166,8 @@ record Footer(ParquetSchema schema, int[] rows, ChunkMeta[][] chunks, int size, 
                 metadata.isSetKey_value_metadata()
                         ? metadata.getKey_value_metadata().stream().map(KeyValue::getKey).toList()
                         : List.of();
-        return new Footer(schema, rows, chunks, size, keys);
+        String createdBy = metadata.isSetCreated_by() ? metadata.getCreated_by() : "";
+        return new Footer(schema, rows, chunks, size, keys, createdBy);
     }
 
     private static ChunkMeta chunk(

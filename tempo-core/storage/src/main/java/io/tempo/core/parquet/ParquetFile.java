@@ -196,6 +196,11 @@ public final class ParquetFile {
         return chunk(rowGroup, leaf).length();
     }
 
+    /** The program that wrote the file; "" if the footer does not say. */
+    public String createdBy() {
+        return footer.createdBy();
+    }
+
     /** The keys of the footer's key-value metadata. */
     public List<String> footerKeys() {
         return footer.keys();
