@@ -93,7 +93,7 @@ final class IndexParts {
                         .toList();
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
         IndexWriter writer = new IndexWriter(out, (long) (SHARE_OF_BLOCK * blockBytes), cancelled);
-        writer.pageBeyondLimit(HIDES_RECORDS, new byte[] {1});
+        writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
         try (Closer closer = Closer.create()) {
             builders.forEach(closer::register);
             for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
@@ -138,7 +138,7 @@ final class IndexParts {
             BooleanSupplier cancelled)
             throws IOException {
         IndexWriter writer = new IndexWriter(out, cancelled);
-        writer.pageBeyondLimit(HIDES_RECORDS, new byte[] {1});
+        writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
         long spareBytes = 0;
         for (IndexFile block : blocks) {
             long stored = block.members().getFirst().dataBytes() + block.size();
