@@ -172,7 +172,7 @@ class LoggedExceptionsTest {
                     List.<ToLongFunction<ResourceSpans>>of(_ -> 0, LoggedExceptionsTest::apart)) {
                 SpanSource source = new SpanSource().inBlocks(blocks);
                 for (int minute = 0; minute < 25; minute++) {
-                    long second = 1200 + 60 * minute;
+                    long second = 1200 + 60L * minute;
                     boolean isOutage = minute >= 15 && minute < 20;
                     source.add(second, isOutage ? 20 : 40, server("web", 1));
                     if (isOutage) {

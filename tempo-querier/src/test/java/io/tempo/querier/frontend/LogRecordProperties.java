@@ -203,7 +203,7 @@ final class LogRecordProperties {
             int span = random.nextInt(spans.spanCount);
             boolean isSampled = random.nextInt(5) > 0;
             long trace = isSampled ? spans.traceIdLow[spans.spanTrace[span]] : random.nextLong();
-            long time = spans.spanStartNanos[span] + random.nextInt(-1, 2) * 5 * MINUTE;
+            long time = spans.spanStartNanos[span] + random.nextInt(-1, 2) * 5L * MINUTE;
             out.service(random.nextBoolean() ? "web" : "logs");
             out.begin(trace, 1000 + record, spans.spanId[span])
                     .name(LoggedExceptions.SPAN_NAME)

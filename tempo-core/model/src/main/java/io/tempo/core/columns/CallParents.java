@@ -23,6 +23,7 @@ public final class CallParents {
     private final int[] stored;
     private final long[] kinds;
     private int[] parents;
+    private boolean isCopied;
 
     private CallParents(TraceTable table) {
         this.table = table;
@@ -73,7 +74,8 @@ public final class CallParents {
         for (int span = from; span < to; span++) {
             Integer client = kinds[span] == KIND_SERVER ? clients.get(ids[span]) : null;
             if (client != null && parents[span] != client && !mayBeBelow(client, span)) {
-                parents = parents == stored ? stored.clone() : parents;
+                parents = isCopied ? parents : stored.clone();
+                isCopied = true;
                 parents[span] = client;
             }
         }
