@@ -2,6 +2,7 @@ package io.tempo.querier.frontend;
 
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 
 import java.util.ArrayList;
@@ -79,6 +80,20 @@ public final class JobQueue implements AutoCloseable {
             return choose(scan, tried) != null;
         }
 
+        /** The queriers that have all these features. */
+        Room supporting(Set<JobFeature> required) {
+            return required.isEmpty()
+                    ? this
+                    : new Room(
+                            supporting(connected, required),
+                            supporting(free, required),
+                            supporting(freeForScans, required));
+        }
+
+        private static List<Connection> supporting(List<Connection> all, Set<JobFeature> required) {
+            return all.stream().filter(querier -> querier.features.containsAll(required)).toList();
+        }
+
         private Connection choose(boolean scan, Set<Connection> tried) {
             boolean all = tried.containsAll(connected);
             for (Connection querier : scan ? freeForScans : free) {
@@ -95,8 +110,14 @@ public final class JobQueue implements AutoCloseable {
      *
      * @param scan whether it is a {@linkplain Job#isScan scan}
      * @param tried queriers that have been given the job before; the one that gets it now is added
+     * @param required the features that its querier must have
      */
-    record Offer(Assignment job, boolean scan, Set<Connection> tried) {}
+    record Offer(Assignment job, boolean scan, Set<Connection> tried, Set<JobFeature> required) {
+
+        Offer(Assignment job, boolean scan, Set<Connection> tried) {
+            this(job, scan, tried, Set.of());
+        }
+    }
 
     /**
      * A job that was given to a querier, which must report one outcome: {@link #succeed}, {@link
@@ -139,6 +160,11 @@ public final class JobQueue implements AutoCloseable {
 
         /** There will be no further jobs. */
         void dismiss();
+
+        /** Its features; asked once, when it connects. It gets no job that requires others. */
+        default Set<JobFeature> features() {
+            return JobFeature.ALL;
+        }
     }
 
     /**
@@ -238,6 +264,7 @@ public final class JobQueue implements AutoCloseable {
         private final int scans;
         private final int waitingScans;
         private final Worker worker;
+        private final Set<JobFeature> features;
         private int slots;
         private int busy;
         private int scanning;
@@ -246,6 +273,7 @@ public final class JobQueue implements AutoCloseable {
             this.scans = scans;
             this.waitingScans = waitingScans;
             this.worker = worker;
+            this.features = worker.features();
         }
 
         /** Scans take its slots only when those for waiting scans are full. */
@@ -454,7 +482,8 @@ public final class JobQueue implements AutoCloseable {
         for (QueryTurns.Turn turn : round.turns()) {
             Offer offer = turn.source().next(round.room());
             if (offer != null) {
-                Connection querier = round.room().choose(offer.scan(), offer.tried());
+                Connection querier =
+                        round.room().supporting(offer.required()).choose(offer.scan(), offer.tried());
                 offer.tried().add(querier);
                 take(turn, querier, offer.scan());
                 return new Given(offer, turn, querier);
@@ -475,6 +504,11 @@ public final class JobQueue implements AutoCloseable {
         return outstanding.isEmpty()
                 && turns.isEmpty()
                 && queriers.stream().allMatch(querier -> querier.busy == 0);
+    }
+
+    /** Whether a querier that takes jobs has a feature. False if there is no querier. */
+    public synchronized boolean supports(JobFeature feature) {
+        return queriers.stream().anyMatch(each -> each.slots > 0 && each.features.contains(feature));
     }
 
     /** How many jobs queriers can do at a time, all together. */

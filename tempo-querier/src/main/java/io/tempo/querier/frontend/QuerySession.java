@@ -17,6 +17,7 @@ import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.index.IndexReads;
 import io.tempo.querier.frontend.index.SummedRowsReader;
+import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.RowsTask;
@@ -122,7 +123,16 @@ final class QuerySession implements AutoCloseable {
                 openSources();
                 return answering.answer(this);
             } catch (BlocksGoneException e) {
-                beginAnew(e.blocks());
+                beginAnew("a block was deleted");
+                for (TenantId tenant : query.tenants()) {
+                    notDeleted.addAll(opener.lookFor(tenant, e.blocks()));
+                }
+            } catch (UnsupportedJobException e) {
+                if (beginnings >= MOST_BEGINNINGS) {
+                    failure = e;
+                    throw e;
+                }
+                beginAnew("no querier supported a job");
             } catch (RuntimeException | Error | InterruptedException e) {
                 failure = e;
                 throw e;
@@ -130,15 +140,12 @@ final class QuerySession implements AutoCloseable {
         }
     }
 
-    private void beginAnew(Set<UUID> gone) {
+    private void beginAnew(String reason) {
         closeSources();
         missing.clear();
         ended = new QueryRun.Progress(0, 0, JobWork.NONE.plusSteps(ended.work().steps()));
-        ranAgain("a block was deleted");
+        ranAgain(reason);
         beginnings++;
-        for (TenantId tenant : query.tenants()) {
-            notDeleted.addAll(opener.lookFor(tenant, gone));
-        }
     }
 
     /** Whether the answer has to do without a block that lacks objects. */
@@ -159,6 +166,11 @@ final class QuerySession implements AutoCloseable {
 
     QueryContext query() {
         return query;
+    }
+
+    /** Whether jobs that require a feature may be planned: a connected querier has it. */
+    boolean queriersSupport(JobFeature feature) {
+        return services.queue.supports(feature);
     }
 
     QueryFrontendConfig config() {

@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.model.TenantId;
+import java.util.Set;
 
 /**
  * A part of a query that one querier does at one go.
@@ -31,5 +32,10 @@ public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset
     /** Whether several partitions share it, which could have a job each. */
     public boolean isSplittable() {
         return scope.partitionCount() > 1;
+    }
+
+    /** The features that a process needs to run it. None for the jobs that version 0.8 knows. */
+    public Set<JobFeature> requiredFeatures() {
+        return Set.of();
     }
 }

@@ -12,6 +12,7 @@ import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.SplitJobException;
 
@@ -90,6 +91,16 @@ record JobExecution(int maxMessageBytes) {
                             ? MemoryRefusedException.tooLarge().getMessage()
                             : t.toString());
         }
+    }
+
+    /**
+     * Returns the outcome of a live-store or replica, or a failure if it lacks a feature that the
+     * job requires. It has then ignored the fields that it does not know.
+     */
+    static RecentJobOutcome checkFeatures(Job job, RecentJobOutcome outcome) {
+        return JobFeature.ofMask(outcome.getFeatures()).containsAll(job.requiredFeatures())
+                ? outcome
+                : failure(JobFailureKind.LOST, "its version does not support the job").build();
     }
 
     static RecentJobOutcome.Builder failure(JobFailureKind kind, String message) {

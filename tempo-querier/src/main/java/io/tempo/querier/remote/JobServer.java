@@ -21,6 +21,7 @@ import io.tempo.core.jobs.QuerierMessage;
 import io.tempo.core.server.Access;
 import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.StoredSections;
@@ -32,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -91,6 +93,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
         private JobQueue.Connection connection;
         private String name = "";
         private int maxJobBytes;
+        private volatile Set<JobFeature> features = Set.of();
         private boolean ended;
         private boolean leaving;
 
@@ -151,6 +154,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
             }
             synchronized (this) {
                 name = hello.getQuerier();
+                features = JobFeature.ofMask(hello.getFeatures());
                 maxJobBytes =
                         hello.getMaxMessageBytes() > 0
                                 ? hello.getMaxMessageBytes()
@@ -172,6 +176,11 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                 }
             }
             connected.close();
+        }
+
+        @Override
+        public Set<JobFeature> features() {
+            return features;
         }
 
         private static int scans(QuerierHello hello) {

@@ -139,7 +139,7 @@ final class LiveStoreCalls implements AutoCloseable {
     private boolean isComplete(Call call) throws InterruptedException {
         RecentJobOutcome outcome;
         try {
-            outcome = call.future.get();
+            outcome = JobExecution.checkFeatures(job, call.future.get());
         } catch (ExecutionException e) {
             unreachable(call.member, reason(e.getCause()));
             return false;

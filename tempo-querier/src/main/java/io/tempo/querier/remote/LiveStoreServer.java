@@ -16,6 +16,7 @@ import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.querier.PartitionReader;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.StoredBlocks;
@@ -199,7 +200,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                 outcome.setLagNanos(lag.toNanos()).setOlderBlocks(older.toBytes());
             }
             try {
-                querier.onNext(outcome.build());
+                querier.onNext(outcome.setFeatures(JobFeature.toMask(JobFeature.ALL)).build());
                 querier.onCompleted();
             } catch (RuntimeException gone) {
                 // Between the question whether it waits and the answer it may have gone.
