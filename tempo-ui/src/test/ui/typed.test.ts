@@ -24,6 +24,6 @@ test('words are conditions of the builder', () => {
 test('results ask for details besides the hints of the user', () => {
   equal(
     withKnown('{ } with (order="newest")', true).replace(/^.*with/, ''),
-    ' (order="newest", order="duration", details=true)',
+    ' (order="newest", order="duration", details=true, scan_traces=20000000)',
   );
 });

@@ -39,7 +39,7 @@ const MOST_STEPS = 90;
 /** A query over more than this may take long enough to show its progress. */
 const LONG_SECONDS = 6 * 3600;
 /** Beyond this, the server estimates what indexes cannot answer over such a range, and says so. */
-const SCAN_LIMIT = 'scan_traces=20000000';
+export const SCAN_LIMIT = 'scan_traces=20000000';
 
 interface MetricsRequest {
   q: string;

@@ -53,6 +53,8 @@ export interface SearchAnswer {
   metrics?: { completedJobs?: number; totalJobs?: number; inspectedSpans?: string };
   /** The token of the next page; missing on the last one. */
   nextPage?: string;
+  /** Why traces may be missing. */
+  message?: string;
 }
 
 export interface SearchRequest {

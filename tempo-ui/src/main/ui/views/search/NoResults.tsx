@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
+import { SCAN_LIMIT, withHint } from '../../api/metrics';
 import { tracesOf } from '../../api/search';
 import { serverSettings } from '../../api/server';
 import { suggest, type Suggestions } from '../../api/text';
@@ -24,7 +25,7 @@ type Reason =
   | { kind: 'none match'; advice?: Suggestions; last?: number };
 
 async function newestOf(query: string, range: Range, signal: AbortSignal): Promise<number | undefined> {
-  const [newest] = await tracesOf({ query, range, limit: 1 }, signal);
+  const [newest] = await tracesOf({ query: withHint(query || '{}', SCAN_LIMIT), range, limit: 1 }, signal);
   return newest && startMillis(newest);
 }
 

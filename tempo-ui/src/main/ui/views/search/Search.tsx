@@ -81,8 +81,12 @@ function SearchPage({ view }: { view: View }) {
     ((running || Boolean(cancelled)) && traces.length >= limit);
   const counts = useCounts(charted, present, isAhead || (more && traces.length > 0));
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
-  const nothing = traces.length === 0 && !running && !cancelled && failure === undefined && !calculates(query);
-  const status = cancelled && <span>The search was cancelled before it had looked everywhere.</span>;
+
+  const status = cancelled ? (
+    <span>The search was cancelled before it had looked everywhere.</span>
+  ) : (
+    !running && answer.message && <span>{`The list is partial: ${answer.message}.`}</span>
+  );
   return (
     <>
       <QueryBar view={view} action="Search" failure={failure} onAgain={again}>
@@ -92,7 +96,7 @@ function SearchPage({ view }: { view: View }) {
         <i style={{ width: `${totalJobs > 0 ? Math.max(4, (100 * completedJobs) / totalJobs) : 30}%` }} />
       </div>
       {measures(query) && <QueryChart query={query} range={present} />}
-      {traces.length === 0 && cancelled && <div class="summary">{status}</div>}
+      {traces.length === 0 && status && <div class="summary">{status}</div>}
       {traces.length > 0 && (
         <>
           <Overview traces={traces} more={more} {...counts} view={answered} />
@@ -134,16 +138,18 @@ function SearchPage({ view }: { view: View }) {
             </label>
           </div>
           <Results traces={traces} view={answered} chosen={chosen} onChoose={setChosen} onOpen={leave} />
-          {answer.nextPage !== undefined && (
-            <p class="more">
-              <button type="button" disabled={running} onClick={showMore}>
-                Show more
-              </button>
-            </p>
-          )}
         </>
       )}
-      {nothing && <NoResults view={view} range={range} onSpans={again} />}
+      {answer.nextPage !== undefined && (
+        <p class="more">
+          <button type="button" disabled={running} onClick={showMore}>
+            {answer.message ? 'Search further' : 'Show more'}
+          </button>
+        </p>
+      )}
+      {traces.length === 0 && !running && !status && failure === undefined && !calculates(query) && (
+        <NoResults view={view} range={range} onSpans={again} />
+      )}
     </>
   );
 }

@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 
+import { SCAN_LIMIT } from '../../api/metrics';
 import { search, tracesOf, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
 import { calculates, stagesOf, written } from '../../query/stages';
 import { pause } from '../../state/clock';
@@ -45,6 +46,7 @@ export function withKnown(query: string, longest = false): string {
     /^with\s*\(([^]*)\)$/.exec(stages.hints)?.[1]?.trim(),
     longest && 'order="duration"',
     'details=true',
+    SCAN_LIMIT,
   ].filter(Boolean);
   const isMalformed = stages.hints !== '' && !stages.hints.endsWith(')');
   return written({

@@ -136,10 +136,11 @@ class ArchitectureTest {
     void querierHasLayers() {
         mayUse("querier.diagnosis.count", "querier");
         mayUse("querier.job", "querier", "querier.diagnosis.count");
+        mayUse("querier.index", "querier", "querier.job");
         mayUse("querier.frontend.index", "querier", "querier.job");
         mayUse("querier.frontend.split", "querier", "querier.job", "querier.frontend.index");
-        mayUse("querier.frontend", "querier", "querier.job", "querier.diagnosis.count", "querier.frontend.index", "querier.frontend.split");
-        mayUse("querier", "querier", "querier.job", "querier.diagnosis.count");
+        mayUse("querier.frontend", "querier", "querier.job", "querier.diagnosis.count", "querier.index", "querier.frontend.index", "querier.frontend.split");
+        mayUse("querier", "querier", "querier.job", "querier.index", "querier.diagnosis.count");
         mayUse("querier.remote", "querier", "querier", "querier.frontend", "querier.job", "querier.diagnosis.count");
         slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
     }

@@ -131,7 +131,7 @@ final class BlockIndexReader {
 
     /**
      * The rows of a row group in which a condition may hold in a window; empty if there are none.
-     * For stored blocks the query-frontend has asked this already.
+     * For stored blocks an index job has asked this already.
      */
     Optional<Stripes> matching(int rowGroup, IndexSearch.Window window, Condition condition) {
         return read(index ->

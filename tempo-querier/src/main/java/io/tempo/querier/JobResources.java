@@ -6,6 +6,7 @@ import io.tempo.core.memory.Reservation;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.querier.job.JobControl;
 
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 
@@ -146,7 +147,7 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
         }
     }
 
-    private void checkCancelled() {
+    void checkCancelled() {
         if (isCancelled()) {
             throw new CancellationException("the job was cancelled");
         }
@@ -169,6 +170,11 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
     @Override
     public boolean isCancelled() {
         return control.isCancelled() || query.isEnded();
+    }
+
+    @Override
+    public Optional<QueryAccount> account() {
+        return Optional.of(query);
     }
 
     @Override

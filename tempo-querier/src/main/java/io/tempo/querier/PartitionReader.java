@@ -12,6 +12,7 @@ import io.tempo.core.recent.RecentView;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -131,6 +132,7 @@ public final class PartitionReader {
             }
             case Task.OfTables<?> tables -> visit(job, tables, views.parts(), views, control);
             case RowsTask rows -> RowsRun.of(job, rows, control, scheduler, run -> views.parts().forEach(run::visit));
+            case IndexTask<?> _ -> throw new IllegalArgumentException("an index job reads no recent data");
             case Task.OfParts<?> parts -> new FragmentsRun(control, new ReadErrors()).ofRecent(parts, views.parts());
             case Task.OfTraces<?> traces ->
                     TraceRun.of(
@@ -206,7 +208,7 @@ public final class PartitionReader {
                     clock.millis() - lag.toMillis() < 1000 * rows.question().extent().endSecond();
             case Task.OfTraces<?> traces -> lag.compareTo(USUAL_LAG) > 0;
             // The scan of the same query reports the lag.
-            case Task.OfParts<?> parts -> false;
+            case Task.OfParts<?> _, IndexTask<?> _ -> false;
         };
     }
 

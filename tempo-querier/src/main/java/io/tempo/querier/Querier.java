@@ -8,6 +8,8 @@ import io.tempo.core.split.FragmentReader;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.querier.index.IndexRun;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -75,6 +77,8 @@ public final class Querier implements JobRunner {
                             scheduler,
                             run -> visit(run, job, running));
             case RowsTask task -> RowsRun.of(job, task, running, scheduler, run -> visit(run, job.scope()));
+            case IndexTask<?> _ ->
+                    IndexRun.run(job, indexes, running.account().orElseThrow(), scheduler.maxHeadBytes(), running::checkCancelled);
             case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
                 ReadErrors unreadable = new ReadErrors();
                 FragmentsRun run = new FragmentsRun(running, unreadable);

@@ -70,6 +70,11 @@ public final class ScanScheduler {
         return Math.clamp(pool.capacity() / 6, 0, Integer.MAX_VALUE);
     }
 
+    /** The heap for the index files that one job keeps open. */
+    long maxHeadBytes() {
+        return pool.capacity() / 32;
+    }
+
     DecodedTraces traces() {
         return traces;
     }

@@ -2,6 +2,7 @@ package io.tempo.app.process;
 
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.server.RequestDurations;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -51,6 +52,7 @@ final class MeasuredJobs implements JobRunner {
             case SeriesTask _, RowsTask _ -> "querier_api_metrics_query_range";
             case TagNamesTask _ -> "querier_api_v2_search_tags";
             case TagValuesTask _ -> "querier_api_v2_search_tag_tagname_values";
+            case IndexTask<?> _ -> "querier_index";
             case Task.OfTraces<?> _ -> "querier_api_traces_traceid";
         };
     }

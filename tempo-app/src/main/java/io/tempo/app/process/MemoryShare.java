@@ -59,8 +59,8 @@ enum MemoryShare {
             case QUERIER ->
                     switch (this) {
                         case COLUMN_CACHE -> 1.0 / 4;
-                        case ANSWERS -> 1.0 / 8;
-                        case READER_CACHE, BLOOM_CACHE, INDEX_CACHE -> 1.0 / 16;
+                        case ANSWERS, INDEX_CACHE -> 1.0 / 8;
+                        case READER_CACHE, BLOOM_CACHE -> 1.0 / 16;
                         default -> 0;
                     };
             case METRICS_GENERATOR -> this == SERIES ? 1.0 / 2 : 0;

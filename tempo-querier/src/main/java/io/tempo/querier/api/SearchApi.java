@@ -151,6 +151,9 @@ final class SearchApi {
         search.page()
                 .flatMap(token -> answer.next().map(token::at))
                 .ifPresent(next -> response.setNextPage(next.text()));
+        if (search.page().isPresent()) {
+            response.setMessage(String.join("; ", answer.work().unreadable()));
+        }
         return response.setMetrics(metrics(answer.work())).build();
     }
 

@@ -39,6 +39,8 @@ final class TextApi {
     /** No further alternative is tried after this time: each is a search. */
     private static final Duration SUGGESTION_TIME = Duration.ofSeconds(5);
 
+    private static final String SCAN_LIMIT = "scan_traces=3000000";
+
     private final SearchApi search;
     private final TagApi tags;
     private final TraceApi traces;
@@ -162,7 +164,7 @@ final class TextApi {
                 notes.add("There was no time to try all similar queries.");
                 break;
             }
-            if (finds(alternative.query(), range, caller)) {
+            if (finds(withScanLimit(alternative.query()), range, caller)) {
                 found.add(alternative);
             }
         }
@@ -173,6 +175,13 @@ final class TextApi {
                     .ifPresent(found::addFirst);
         }
         return new Suggestions(notes, found);
+    }
+
+    /** An alternative that finds nothing would otherwise scan the whole time range. */
+    private static String withScanLimit(String query) {
+        return TraceQl.parse(query).hints().list().isEmpty()
+                ? query + " with (" + SCAN_LIMIT + ')'
+                : query.substring(0, query.lastIndexOf(')')) + ", " + SCAN_LIMIT + ')';
     }
 
     private static boolean hasKnownAttribute(Alternative alternative) {

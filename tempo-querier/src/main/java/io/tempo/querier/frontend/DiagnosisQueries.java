@@ -21,7 +21,7 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.SumStoredCounts;
-import io.tempo.querier.frontend.index.SummedRowsReader;
+import io.tempo.querier.frontend.index.DayFileSums;
 import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.Job;
@@ -32,6 +32,7 @@ import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.SumsQuery;
 import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
@@ -149,12 +150,10 @@ public final class DiagnosisQueries {
      * Reads the sums that day files have of some sources, and returns the sources that were in none
      * of them.
      *
-     * @param sums as for {@link SummedRowsReader#read}
+     * @param sums as for {@link DayFileSums#read}
      */
     public <T extends Weighed> List<SourceFragments> readSums(
-            SummedRows<T> section,
-            List<SourceFragments> wanted,
-            BiConsumer<T, Map<Integer, BlockMeta>> sums)
+            SumsQuery<T> query, List<SourceFragments> wanted, BiConsumer<T, List<BlockMeta>> sums)
             throws InterruptedException {
         Set<BlockMeta> summed = Sets.newIdentityHashSet();
         for (Sources ofTenant : session.sources()) {
@@ -164,11 +163,7 @@ public final class DiagnosisQueries {
                             .flatMap(source -> source.stored().stream())
                             .toList();
             if (!blocks.isEmpty()) {
-                session.summedRows(ofTenant)
-                        .read(
-                                section,
-                                blocks,
-                                sums.andThen((_, own) -> summed.addAll(own.values())));
+                summed.addAll(session.dayFileSums(ofTenant).read(query, blocks, sums));
             }
         }
         return wanted.stream()
@@ -190,7 +185,7 @@ public final class DiagnosisQueries {
         ErrorsByBlock errors = new ErrorsByBlock(blocks.size());
         List<SourceFragments> rest =
                 readSums(
-                        SummedRows.ERRORS,
+                        new SumsQuery.Errors(),
                         blocks,
                         (sum, members) ->
                                 errors.add(

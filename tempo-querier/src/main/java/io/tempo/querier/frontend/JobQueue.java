@@ -1,5 +1,7 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.core.peers.Rendezvous;
+import io.tempo.querier.job.Affinity;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobFeature;
@@ -7,16 +9,19 @@ import io.tempo.querier.job.JobResult;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 
 /**
  * Brings jobs to queriers, as soon as there is a job and a querier with room for it. Tenants take
- * turns, however many queries and jobs each of them has ({@link QueryTurns}); of the queriers the
- * one with the least to do is next. A job that is done again goes to another querier than before,
+ * turns, however many queries and jobs each of them has ({@link QueryTurns}); a job goes to the querier that
+ * it prefers ({@link Affinity}) if that has room, and otherwise to the least busy one. A job that is done again goes to another querier than before,
  * if there is one. A query's jobs are not put here: its {@link Source} is asked for the next one
  * when a querier has room, so that a query that has found enough, or has been given up, leaves
  * nothing behind.
@@ -29,6 +34,12 @@ import com.google.common.collect.Multiset;
  * it, so they may call the queue, and hold locks of their own while they do. Thread-safe.
  */
 public final class JobQueue implements AutoCloseable {
+
+    /**
+     * A querier is overloaded if it has this many jobs more than twice those of the least busy one.
+     * The hashes alone seldom spread jobs so unevenly, so it is probably slow.
+     */
+    private static final int OVERLOAD_JOBS = 8;
 
     private final int maxOutstandingPerTenant;
     private final FrontendMetrics metrics;
@@ -68,9 +79,13 @@ public final class JobQueue implements AutoCloseable {
      * @param connected those that do jobs
      * @param free those that can take another one, the one that is next first
      * @param freeForScans those that can take a {@linkplain Job#isScan scan}, in the same order
+     * @param overloaded those that are so much busier than another that no job prefers them
      */
     record Room(
-            List<Connection> connected, List<Connection> free, List<Connection> freeForScans) {
+            List<Connection> connected,
+            List<Connection> free,
+            List<Connection> freeForScans,
+            Set<Connection> overloaded) {
 
         /**
          * Whether a job can be given to somebody. One that was tried before waits for a querier
@@ -80,6 +95,26 @@ public final class JobQueue implements AutoCloseable {
             return choose(scan, tried) != null;
         }
 
+        /** Whether a new job has no choice of queriers, or the one that it prefers can take it. */
+        boolean suits(boolean scan, OptionalLong affinity) {
+            return connected.size() < 2 || affinity.isEmpty() || preferred(scan, affinity).isPresent();
+        }
+
+        private Optional<Connection> preferred(boolean scan, OptionalLong affinity) {
+            if (affinity.isEmpty() || connected.isEmpty()) {
+                return Optional.empty();
+            }
+            return Optional.of(connected.get(keysOf(connected).preferredFor(affinity.getAsLong())))
+                    .filter((scan ? freeForScans : free)::contains)
+                    .filter(querier -> !overloaded.contains(querier));
+        }
+
+        private Connection choose(Offer offer) {
+            return preferred(offer.scan, offer.affinity)
+                    .filter(_ -> offer.tried.isEmpty())
+                    .orElseGet(() -> choose(offer.scan, offer.tried));
+        }
+
         /** The queriers that have all these features. */
         Room supporting(Set<JobFeature> required) {
             return required.isEmpty()
@@ -87,7 +122,8 @@ public final class JobQueue implements AutoCloseable {
                     : new Room(
                             supporting(connected, required),
                             supporting(free, required),
-                            supporting(freeForScans, required));
+                            supporting(freeForScans, required),
+                            overloaded);
         }
 
         private static List<Connection> supporting(List<Connection> all, Set<JobFeature> required) {
@@ -111,11 +147,12 @@ public final class JobQueue implements AutoCloseable {
      * @param scan whether it is a {@linkplain Job#isScan scan}
      * @param tried queriers that have been given the job before; the one that gets it now is added
      * @param required the features that its querier must have
+     * @param affinity its {@link Affinity}
      */
-    record Offer(Assignment job, boolean scan, Set<Connection> tried, Set<JobFeature> required) {
+    record Offer(Assignment job, boolean scan, Set<Connection> tried, Set<JobFeature> required, OptionalLong affinity) {
 
         Offer(Assignment job, boolean scan, Set<Connection> tried) {
-            this(job, scan, tried, Set.of());
+            this(job, scan, tried, Set.of(), OptionalLong.empty());
         }
     }
 
@@ -164,6 +201,11 @@ public final class JobQueue implements AutoCloseable {
         /** Its features; asked once, when it connects. It gets no job that requires others. */
         default Set<JobFeature> features() {
             return JobFeature.ALL;
+        }
+
+        /** Its name, from which all query-frontends derive the jobs that prefer it. */
+        default String name() {
+            return "";
         }
     }
 
@@ -243,10 +285,12 @@ public final class JobQueue implements AutoCloseable {
      */
     public Connection connect(int slots, int scans, int waitingScans, Worker worker) {
         Connection connection = new Connection(scans, waitingScans, worker);
+        String name = worker.name();
         boolean tooLate;
         synchronized (this) {
             tooLate = closed;
             if (!tooLate) {
+                connection.key = unusedKey(name);
                 queriers.add(connection);
                 connection.setSlots(slots);
             }
@@ -259,12 +303,32 @@ public final class JobQueue implements AutoCloseable {
         return connection;
     }
 
+    /** Queriers on one host have the same name, unless their ids are configured. */
+    private long unusedKey(String name) {
+        Set<Long> used = queriers.stream().map(querier -> querier.key).collect(Collectors.toSet());
+        long key = Rendezvous.key(name);
+        for (int n = 2; used.contains(key); n++) {
+            key = Rendezvous.key(name + '#' + n);
+        }
+        return key;
+    }
+
+    private static QuerierKeys keysOf(List<Connection> some) {
+        return new QuerierKeys(some.stream().mapToLong(querier -> querier.key).toArray());
+    }
+
+    /** The queriers that take jobs and have a feature. */
+    synchronized QuerierKeys queriersWith(JobFeature feature) {
+        return keysOf(queriers.stream().filter(each -> each.slots > 0 && each.features.contains(feature)).toList());
+    }
+
     /** A querier that takes jobs; {@link #close} when it does no more. Thread-safe. */
     public final class Connection implements AutoCloseable {
         private final int scans;
         private final int waitingScans;
         private final Worker worker;
         private final Set<JobFeature> features;
+        private long key;
         private int slots;
         private int busy;
         private int scanning;
@@ -471,7 +535,10 @@ public final class JobQueue implements AutoCloseable {
         return new Room(
                 connected,
                 byLoad.stream().filter(Connection::hasFreeSlot).toList(),
-                byLoad.stream().filter(Connection::hasRoomForScan).toList());
+                byLoad.stream().filter(Connection::hasRoomForScan).toList(),
+                byLoad.stream()
+                        .filter(querier -> querier.busy >= 2 * byLoad.getFirst().busy + OVERLOAD_JOBS)
+                        .collect(Collectors.toSet()));
     }
 
     /**
@@ -482,8 +549,7 @@ public final class JobQueue implements AutoCloseable {
         for (QueryTurns.Turn turn : round.turns()) {
             Offer offer = turn.source().next(round.room());
             if (offer != null) {
-                Connection querier =
-                        round.room().supporting(offer.required()).choose(offer.scan(), offer.tried());
+                Connection querier = round.room().supporting(offer.required()).choose(offer);
                 offer.tried().add(querier);
                 take(turn, querier, offer.scan());
                 return new Given(offer, turn, querier);
@@ -507,8 +573,8 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /** Whether a querier that takes jobs has a feature. False if there is no querier. */
-    public synchronized boolean supports(JobFeature feature) {
-        return queriers.stream().anyMatch(each -> each.slots > 0 && each.features.contains(feature));
+    public boolean supports(JobFeature feature) {
+        return queriersWith(feature).count() > 0;
     }
 
     /** How many jobs queriers can do at a time, all together. */

@@ -8,6 +8,7 @@ import io.tempo.core.memory.QueryAccount;
 import io.tempo.core.memory.Reservation;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.querier.frontend.ResultBuffer.Position;
+import io.tempo.querier.job.Affinity;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -15,9 +16,11 @@ import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SplitJobException;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -36,7 +39,8 @@ import java.util.stream.IntStream;
  * Hands the jobs of one query to queriers, and their results to the thread that waits for the
  * answer.
  *
- * <p><b>A job runs</b>, in the order of the plan, when all of these hold:
+ * <p><b>A job runs</b> in the order of the plan, unless a later one prefers the querier that has
+ * room. All of these must hold:
  *
  * <ol>
  *   <li>the {@link RampUp} has released it, and the {@link Merger} still needs it;
@@ -69,10 +73,14 @@ final class QueryRun implements JobQueue.Source {
     /** Without results, progress is reported this often: users see it, and proxies keep waiting. */
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** A free querier gets the first of this many jobs that prefers it, or else the first of all. */
+    private static final int LOOK_AHEAD = 128;
+
     private static final String DIVIDED = "the job was divided among its partitions";
 
     private final JobQueue queue;
     private final QueryContext query;
+    private final Explanation explanation;
     private final QueryAccount account;
     private final ResultBuffer results;
     private final Set<Attempt> underWay = new HashSet<>();
@@ -85,11 +93,11 @@ final class QueryRun implements JobQueue.Source {
     private volatile boolean stopped;
     private Throwable failure;
 
-    /** The first job of the plan that has not been handed out. */
+    /** The first job of the plan that has not been looked at. */
     private int next;
 
-    /** Its attempt, if it is known to need one; otherwise null. */
-    private Attempt upcoming;
+    /** Jobs before {@link #next} that need a querier and have not had one, in their order. */
+    private final List<Attempt> waiting = new ArrayList<>();
 
     /** Jobs may be handed out up to before this one. */
     private int released;
@@ -122,6 +130,12 @@ final class QueryRun implements JobQueue.Source {
 
     /** A run that has not begun. */
     QueryRun(Plan plan, JobQueue queue, QueryContext query, QueryAccount account) {
+        this(plan, queue, query, query.explanation(), account);
+    }
+
+    /** A run whose jobs are reported to another explanation than the query's. */
+    QueryRun(Plan plan, JobQueue queue, QueryContext query, Explanation explanation, QueryAccount account) {
+        this.explanation = explanation;
         this.plan = plan;
         this.queue = queue;
         this.query = query;
@@ -143,48 +157,67 @@ final class QueryRun implements JobQueue.Source {
                 return attempt.begin();
             }
         }
-        Attempt attempt = upcoming();
-        if (attempt == null || !attempt.mayBegin(room)) {
+        Attempt attempt = choose(room);
+        if (attempt == null) {
             return null;
         }
-        advance();
+        waiting.remove(attempt);
         return attempt.begin();
+    }
+
+    /** The new job that begins now; null if none can. */
+    private Attempt choose(JobQueue.Room room) {
+        waiting.removeIf(attempt -> skipIfNeedless(attempt.position.index()));
+        if (waiting.isEmpty() && !addWaiting()) {
+            return null;
+        }
+        Attempt first = waiting.getFirst();
+        if (!first.suits(room) && room.isFor(first.job().isScan(), first.tried)) {
+            for (int i = 1; i < LOOK_AHEAD && (i < waiting.size() || addWaiting()); i++) {
+                if (waiting.get(i).suits(room) && waiting.get(i).mayBegin(room)) {
+                    return waiting.get(i);
+                }
+            }
+        }
+        return first.mayBegin(room) ? first : null;
     }
 
     @Override
     public synchronized int waitingJobs() {
-        return stopped ? 0 : Math.max(0, Math.min(released - next + again.size(), plan.concurrency() - underWay.size()));
+        return stopped ? 0 : Math.max(0, Math.min(released - next + waiting.size() + again.size(), plan.concurrency() - underWay.size()));
     }
 
-    /** Passes the released jobs that need no querier; null if no other one is left. */
-    private Attempt upcoming() {
-        for (; next < released; advance()) {
-            PlannedJob job = plan.jobs().get(next);
-            Position position = new Position(next, 0);
-            if (!plan.merger().needs(job)) {
-                completed++;
-                results.skip(next);
-                query.explanation().skipped(job, "newer data has enough results");
-            } else if (upcoming != null) {
-                return upcoming;
-            } else {
-                Optional<Supplier<JobResult>> result = plan.finished().apply(job);
-                if (result.isEmpty()) {
-                    upcoming = new Attempt(position, job, 1, new HashSet<>());
-                    return upcoming;
-                }
-                query.started();
-                Reservation none = account.reserve(Purpose.RESULT);
-                results.add(new ResultBuffer.Entry(position, job, result.get(), none));
+    /** Passes the released jobs that need no querier, and adds the next one; false if none is left. */
+    private boolean addWaiting() {
+        while (next < released) {
+            Position position = new Position(next++, 0);
+            if (skipIfNeedless(position.index())) {
+                continue;
             }
+            PlannedJob job = plan.jobs().get(position.index());
+            Optional<Supplier<JobResult>> result = plan.finished().apply(job);
+            if (result.isEmpty()) {
+                waiting.add(new Attempt(position, job, 1, new HashSet<>()));
+                return true;
+            }
+            query.started();
+            Reservation none = account.reserve(Purpose.RESULT);
+            results.add(new ResultBuffer.Entry(position, job, result.get(), none));
             notifyAll();
         }
-        return null;
+        return false;
     }
 
-    private void advance() {
-        next++;
-        upcoming = null;
+    private boolean skipIfNeedless(int index) {
+        PlannedJob job = plan.jobs().get(index);
+        if (plan.merger().needs(job)) {
+            return false;
+        }
+        completed++;
+        results.skip(index);
+        explanation.skipped(job, "newer data has enough results");
+        notifyAll();
+        return true;
     }
 
     /** One go at a job. */
@@ -194,6 +227,7 @@ final class QueryRun implements JobQueue.Source {
         private final int number;
         private final Set<JobQueue.Connection> tried;
         private final Reservation resultMemory = account.reserve(Purpose.RESULT);
+        private final OptionalLong affinity;
         private Runnable onCancel = () -> {};
 
         Attempt(Position position, PlannedJob job, int number, Set<JobQueue.Connection> tried) {
@@ -201,6 +235,11 @@ final class QueryRun implements JobQueue.Source {
             this.job = job;
             this.number = number;
             this.tried = tried;
+            this.affinity = Affinity.of(job.job());
+        }
+
+        boolean suits(JobQueue.Room room) {
+            return room.supporting(job().requiredFeatures()).suits(job().isScan(), affinity);
         }
 
         /** Reserves the memory for its result if it says yes. */
@@ -223,7 +262,7 @@ final class QueryRun implements JobQueue.Source {
         JobQueue.Offer begin() {
             underWay.add(this);
             query.started();
-            return new JobQueue.Offer(this, job().isScan(), tried, job().requiredFeatures());
+            return new JobQueue.Offer(this, job().isScan(), tried, job().requiredFeatures(), affinity);
         }
 
         @Override
@@ -409,7 +448,7 @@ public boolean isCancelled() {
     private void release(int job) {
         synchronized (this) {
             released = job;
-            if (next == released && again.isEmpty()) {
+            if (next == released && waiting.isEmpty() && again.isEmpty()) {
                 return;
             }
         }
@@ -440,7 +479,7 @@ public boolean isCancelled() {
             JobResult result = entry.result().get();
             count(result.work());
             merge.accept(entry.job(), result);
-            query.explanation().done(entry.job(), result.work());
+            explanation.done(entry.job(), result.work());
         }
     }
 
@@ -452,7 +491,7 @@ public boolean isCancelled() {
 
     /** Whether the first so many jobs have all succeeded, and are merged. */
     private synchronized boolean isDrained(int count) {
-        return failure == null && next == count && underWay.isEmpty() && again.isEmpty() && results.isEmpty();
+        return failure == null && next == count && waiting.isEmpty() && underWay.isEmpty() && again.isEmpty() && results.isEmpty();
     }
 
     /**
@@ -481,7 +520,7 @@ public boolean isCancelled() {
     private synchronized List<Runnable> stop() {
         stopped = true;
         plan = null;
-        upcoming = null;
+        waiting.clear();
         again.clear();
         results.clear();
         underWay.forEach(attempt -> attempt.resultMemory.close());

@@ -15,8 +15,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
-import io.tempo.querier.frontend.index.IndexReads;
-import io.tempo.querier.frontend.index.SummedRowsReader;
+import io.tempo.querier.frontend.index.DayFileSums;
 import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
@@ -44,9 +43,6 @@ final class QuerySession implements AutoCloseable {
     /** How often a query begins, at most, because blocks were deleted before it had read them. */
     private static final int MOST_BEGINNINGS = 5;
 
-    /** Each has a cache of its own, which is outside the memory pool. */
-    private static final int LOCAL_INDEXES_AT_A_TIME = 32;
-
     private static final QueryRun.Progress NOTHING = new QueryRun.Progress(0, 0, JobWork.NONE);
 
     private final QueryContext query;
@@ -56,7 +52,7 @@ final class QuerySession implements AutoCloseable {
     private final QueryAccount account;
     private final Reservation answerMemory;
     private final Reservation planMemory;
-    private final IndexReads indexReads;
+    private final SessionIndexJobs indexJobs;
     private final List<Sources> sources = new ArrayList<>();
     private final TreeSet<String> missing = new TreeSet<>();
     private final Set<UUID> notDeleted = new HashSet<>();
@@ -88,7 +84,7 @@ final class QuerySession implements AutoCloseable {
         this.answerMemory = account.reserve(Purpose.ANSWER);
         this.planMemory = account.reserve(Purpose.ANSWER);
         this.maxBytes = services.memory.maxAnswerBytes();
-        this.indexReads = new IndexReads(account, maxBytes / 2, query::check);
+        this.indexJobs = new SessionIndexJobs(this, services, account);
     }
 
     private void openSources() throws InterruptedException {
@@ -182,18 +178,18 @@ final class QuerySession implements AutoCloseable {
         return sources.stream().flatMap(each -> each.blocks().stream()).toList();
     }
 
-    /** The recent data of all its tenants, in batches whose indexes may be open at one time. */
-    List<List<RecentPart>> recentInBatches() {
-        return Lists.partition(sources.stream().flatMap(each -> each.recent().stream()).toList(), LOCAL_INDEXES_AT_A_TIME);
+    /** The recent data of all its tenants. */
+    List<RecentPart> recent() {
+        return sources.stream().flatMap(each -> each.recent().stream()).toList();
     }
 
     BlockSelector selector() {
-        return new BlockSelector(services.indexes, indexReads);
+        return new BlockSelector(services.indexes, indexJobs);
     }
 
     /** Reads the sums that day files have of the stored blocks of a tenant. */
-    SummedRowsReader summedRows(Sources ofTenant) {
-        return new SummedRowsReader(services.indexes, indexReads, ofTenant.tenant(), ofTenant.blocks());
+    DayFileSums dayFileSums(Sources ofTenant) {
+        return new DayFileSums(services.indexes, indexJobs, ofTenant.tenant(), ofTenant.blocks());
     }
 
     /** The stored blocks in the window of a task, without what indexes exclude. */
@@ -235,11 +231,6 @@ final class QuerySession implements AutoCloseable {
                 .map(selection::withTrueEnd)
                 .sorted(PlannedJob.NEWEST_FIRST)
                 .toList();
-    }
-
-    /** Likewise, for all that the indexes do not exclude. */
-    List<PlannedJob> scans(Task.OfTables<?> task) throws InterruptedException {
-        return newestFirst(task, select(task));
     }
 
     private long targetBytes(Task<?> task) {
@@ -297,6 +288,21 @@ final class QuerySession implements AutoCloseable {
             concurrency = shards == 0 ? Integer.MAX_VALUE : shards;
         }
         run(jobs, results, concurrency, _ -> {});
+    }
+
+    /**
+     * Runs index jobs. They are left out of the query's progress and of {@code explain}, whose jobs
+     * tell how much of the data is scanned.
+     */
+    void runUncounted(List<PlannedJob> jobs, int concurrency, Merger results) throws InterruptedException {
+        int attempts = Math.max(1, config().maxRetries());
+        QueryRun.Plan plan = new QueryRun.Plan(jobs, results, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete);
+        QueryRun run = new QueryRun(plan, services.queue, query, Explanation.NONE, account);
+        try {
+            run.await(admission, results::merge, () -> {});
+        } finally {
+            retried += run.retried();
+        }
     }
 
     private void run(QueryRun.Plan plan, CachedJobs cached, Consumer<QueryRun> progressed)
@@ -445,7 +451,7 @@ final class QuerySession implements AutoCloseable {
             closeSources();
             releaseAnswer();
             planMemory.close();
-            indexReads.close();
+            indexJobs.close();
             account.close();
             admission.close();
         }

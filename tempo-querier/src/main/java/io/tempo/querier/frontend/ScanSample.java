@@ -6,6 +6,7 @@ import com.google.common.collect.Sets;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.tracerows.ErrorBursts;
+import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.BlockSize;
 import io.tempo.querier.job.PlannedJob;
@@ -14,6 +15,7 @@ import io.tempo.querier.job.SourceFragments;
 
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,7 +25,7 @@ import java.util.UUID;
  * A sample of the scans of a metrics query, for the hint {@code scan_traces}. The scans of stored
  * blocks are drawn evenly over time, with at least one for each interval, and their series are
  * scaled up to the traces of all scans in the interval. Recent data is scanned completely, and so
- * are the blocks with the largest bursts of errors.
+ * are the blocks with the largest bursts of errors, or at the time that {@code compare} selects.
  */
 final class ScanSample {
     /** The most scans that are drawn, besides those for intervals that would have none. */
@@ -61,13 +63,14 @@ final class ScanSample {
      * maxTraces} traces.
      */
     static Optional<ScanSample> of(
-            List<PlannedJob> scans, TimeAxis axis, long maxTraces, DiagnosisQueries diagnosis)
+            List<PlannedJob> scans, MetricsPlan plan, long maxTraces, DiagnosisQueries diagnosis)
             throws InterruptedException {
+        TimeAxis axis = plan.request().axis();
         if (new ScanSample(axis, scans, Set.of()).traces() <= maxTraces) {
             return Optional.empty();
         }
         ScanSample sample =
-                new ScanSample(axis, scans, burstsAmong(scans, maxTraces / 2, diagnosis));
+                new ScanSample(axis, scans, burstsAmong(scans, plan, maxTraces / 2, diagnosis));
         double traces = sample.traces();
         sample.draw((int) Math.clamp(sample.stored.size() * (maxTraces / traces), 1, MAX_SCANS));
         return Optional.of(sample).filter(_ -> sample.drawn.size() < sample.stored.size());
@@ -77,9 +80,12 @@ final class ScanSample {
         return Arrays.stream(allTraces).sum();
     }
 
-    /** Returns the blocks with the worst bursts of errors, until they have so many traces. */
+    /**
+     * Returns the selected blocks and those with the worst bursts of errors, until they have so
+     * many traces.
+     */
     private static Set<UUID> burstsAmong(
-            List<PlannedJob> scans, long maxTraces, DiagnosisQueries diagnosis)
+            List<PlannedJob> scans, MetricsPlan plan, long maxTraces, DiagnosisQueries diagnosis)
             throws InterruptedException {
         ListMultimap<UUID, PlannedJob> byBlock = ArrayListMultimap.create();
         scans.forEach(scan -> blocksOf(scan).forEach(block -> byBlock.put(block.blockId(), scan)));
@@ -97,11 +103,17 @@ final class ScanSample {
                 new ErrorBursts(
                         diagnosis.errorsOf(sources),
                         blocks.stream().mapToDouble(BlockMeta::totalObjects).toArray());
+        Set<BlockMeta> first = new LinkedHashSet<>();
+        blocks.stream()
+                .filter(block -> plan.selectsTime(block.startNanos(), block.endNanos()))
+                .forEach(first::add);
+        for (int number : bursts.worstFirst()) {
+            first.add(blocks.get(number));
+        }
         Set<UUID> chosen = new HashSet<>();
         long traces = 0;
         int jobs = 0;
-        for (int number : bursts.worstFirst()) {
-            BlockMeta block = blocks.get(number);
+        for (BlockMeta block : first) {
             jobs += byBlock.get(block.blockId()).size();
             if (traces >= maxTraces || jobs > MAX_BURST_SCANS) {
                 break;
@@ -172,7 +184,8 @@ final class ScanSample {
                 / (scan.endNanos() - scan.startNanos() + 1.0);
     }
 
-    private static double tracesOf(PlannedJob scan) {
+    /** Returns about how many traces a scan of stored blocks has. */
+    static double tracesOf(PlannedJob scan) {
         if (scan.job().scope() instanceof Scope.StoredBlock block) {
             // The last row group is half full on average.
             double groups = Math.max(1, block.meta().totalRecords()) - 0.5;

@@ -71,6 +71,12 @@ public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {
         };
     }
 
+    /** The page of the newest traces that start before a time, after this one with these traces. */
+    SearchPage before(long nanos, List<TraceMatch> traces) {
+        TracePosition last = new TracePosition(new TraceId(-1, -1), nanos, 0);
+        return following(TraceOrder.NEWEST, last, traces);
+    }
+
     /** Merges move traces up: the position lags as far as the list allows, to find them there. */
     private SearchPage lagging(List<TracePosition> done, List<TraceMatch> traces) {
         Set<Long> hashes = new LinkedHashSet<>();

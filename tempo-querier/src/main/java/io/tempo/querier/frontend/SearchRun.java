@@ -1,20 +1,19 @@
 package io.tempo.querier.frontend;
 
-import com.google.common.collect.Sets;
 import com.google.common.primitives.Ints;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
+import io.tempo.core.index.search.IndexSearch.Window;
 import io.tempo.core.model.TraceId;
-import io.tempo.core.recent.BlockPart;
-import io.tempo.core.recent.RecentPart;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.split.SplitTraces;
+import io.tempo.querier.job.IndexQuery;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
@@ -55,6 +54,11 @@ final class SearchRun {
     private final TraceOrder order;
     private boolean scansParts;
 
+    /** Present if the search may not scan all that the indexes have left. */
+    private Optional<SearchBudget> budget = Optional.empty();
+
+    private volatile long floorNanos;
+
     /**
      * The answer, and those of the traces that the page lists as shown that come before its end.
      */
@@ -84,7 +88,7 @@ final class SearchRun {
                             case LONGEST -> false;
                         };
         this.capacity = Ints.saturatedCast((long) asked.limits().traces() + page.shown().size());
-        this.answer = new TopTraces(order, capacity, () -> 0, Long.MAX_VALUE);
+        this.answer = new TopTraces(order, capacity, () -> floorNanos, Long.MAX_VALUE);
     }
 
     /** Runs the search; the answer says where the next page begins only if {@code isPaged}. */
@@ -108,7 +112,7 @@ final class SearchRun {
             position = Optional.of(positionOf(found.getLast()));
             session.ranAgain("traces fell back or dropped out once they were whole");
             // Behind a queue's backlog every match falls back, so each round would add few.
-            scansParts &= extra == 0;
+            scansParts &= extra == 0 || isSampled();
         }
     }
 
@@ -117,7 +121,7 @@ final class SearchRun {
         List<PlannedJob> scans =
                 task.since() != 0
                         ? session.arrivals(task)
-                        : DeferredMatches.allowedIn(session.scans(task), task);
+                        : DeferredMatches.allowedIn(plan(task), task);
         if (scansParts) {
             Optional<Condition> exact =
                     task.fragmentFilters().stream()
@@ -160,23 +164,31 @@ final class SearchRun {
         } while (!split.isComplete());
     }
 
+    /** Every round has the same budget, which is that of the page. */
+    private List<PlannedJob> plan(SearchTask task) throws InterruptedException {
+        BlockSelection selection = session.select(task);
+        List<PlannedJob> scans = session.newestFirst(task, selection);
+        budget = SearchBudget.of(scans, asked.after(page.after(), 0), selection::longestNanos);
+        floorNanos = Math.max(floorNanos, budget.map(SearchBudget::floorNanos).orElse(0L));
+        // Finding the split traces would read all blocks. Those that a sample finds are still
+        // joined.
+        scansParts |= isSampled();
+        return budget.map(SearchBudget::scans).orElse(scans);
+    }
+
+    private boolean isSampled() {
+        return budget.isPresent() && order != TraceOrder.NEWEST;
+    }
+
     /** The first of some scans that are of local blocks whose value index has a value. */
     private List<PlannedJob> inLocalBlocks(SearchTask task, Condition value, List<PlannedJob> scans)
             throws InterruptedException {
-        Set<BlockMeta> having = Sets.newIdentityHashSet();
-        for (List<RecentPart> some : session.recentInBatches()) {
-            BlockSelection selection = session.selector().openLocal(some, task);
-            selection.exclude(value);
-            for (RecentPart part : some) {
-                if (part instanceof BlockPart block
-                        && selection.isIndexed(block.meta())
-                        && selection.isScanned(block.meta())) {
-                    having.add(block.meta());
-                }
-            }
-        }
+        BlockSelection selection = session.selector().allLocal(session.recent(), task);
+        session.selector().narrow(selection, new IndexQuery.Match(Window.NONE, value));
+        Predicate<BlockMeta> hasValue =
+                block -> selection.isIndexed(block) && selection.isScanned(block);
         return scans.stream()
-                .filter(job -> job.job().scope().block().filter(having::contains).isPresent())
+                .filter(job -> job.job().scope().block().filter(hasValue).isPresent())
                 .limit(MAX_EXACT_JOBS)
                 .toList();
     }
@@ -184,9 +196,9 @@ final class SearchRun {
     /** Further jobs, on the first stripes of stored blocks whose value index has a value. */
     private Stream<PlannedJob> inStoredBlocks(SearchTask task, Condition value)
             throws InterruptedException {
-        BlockSelection selection = session.selector().open(session.blocks(), task);
-        selection.exclude(value);
-        selection.findStripes(value);
+        BlockSelection selection = session.selector().all(session.blocks(), task);
+        session.selector()
+                .narrow(selection, new IndexQuery.Match(task.window(), value, true, false));
         return JobPlanner.plan(session.sources(), task, 1, 1).stream()
                 .filter(
                         job ->
@@ -278,11 +290,19 @@ final class SearchRun {
                                         ids.contains(trace.traceId())
                                                 || page.hasShown(trace.traceId()))
                         .toList();
-        boolean hasNext = isPaged && (found.size() == capacity || done.size() < found.size());
-        return new SearchAnswer(
-                traces,
-                session.work(),
-                moment,
-                hasNext ? Optional.of(page.next(order, done, traces)) : Optional.empty());
+        boolean isFull = found.size() == capacity || done.size() < found.size();
+        boolean endsAtFloor = !isFull && floorNanos > 0;
+        if (endsAtFloor || isSampled()) {
+            budget.map(SearchBudget::warning).ifPresent(session::lacks);
+        }
+        Optional<SearchPage> next = Optional.empty();
+        if (isPaged && (isFull || endsAtFloor)) {
+            next =
+                    Optional.of(
+                            isFull
+                                    ? page.next(order, done, traces)
+                                    : page.before(floorNanos, traces));
+        }
+        return new SearchAnswer(traces, session.work(), moment, next);
     }
 }

@@ -3,14 +3,14 @@ package io.tempo.querier.frontend;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.rollup.RollupQuery;
-import io.tempo.core.recent.RecentPart;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.index.BlockSelection;
-import io.tempo.querier.frontend.index.RollupAnswers;
+import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.split.SplitTraces;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.IndexQuery;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
@@ -48,9 +48,9 @@ final class SeriesMerger implements Merger {
     /** Asks the rollups, and scans what they cannot answer. */
     MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
 
-        BlockSelection selection = session.selector().open(session.blocks(), task);
+        BlockSelection selection = session.selector().all(session.blocks(), task);
         Predicate<BlockMeta> answered = addRollups(selection);
-        selection.exclude(task.condition());
+        session.selector().narrow(selection, new IndexQuery.Match(task.window(), task.condition()));
         List<PlannedJob> scans = new ArrayList<>();
         for (PlannedJob job : session.newestFirst(task, selection)) {
             if (job.job().scope().block().filter(answered).isPresent()) {
@@ -63,9 +63,7 @@ final class SeriesMerger implements Merger {
         ToIntFunction<QueryRun> complete =
                 run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
         if (task.scanLimit().isPresent()) {
-            sample =
-                    ScanSample.of(
-                            scans, task.plan().request().axis(), task.scanLimit().get(), diagnosis);
+            sample = ScanSample.of(scans, task.plan(), task.scanLimit().get(), diagnosis);
         }
         List<PlannedJob> jobs = scans;
         if (sample.isPresent()) {
@@ -78,7 +76,7 @@ final class SeriesMerger implements Merger {
         }
         session.run(
                 task, jobs, this, run -> partial.changed(() -> finish(complete.applyAsInt(run))));
-        if (mayRepeat && all.rareSides() != 0) {
+        if (mayRepeat && sample.isEmpty() && all.rareSides() != 0) {
             session.ranAgain("the sample had too few traces of one side");
             task = new SeriesTask(task.query(), task.plan().request(), all.rareSides());
             all = task.plan().empty(session::hold);
@@ -95,17 +93,11 @@ final class SeriesMerger implements Merger {
 
     /** Adds what rollups can answer; tells the stored and local blocks for which they have. */
     private Predicate<BlockMeta> addRollups(BlockSelection stored) throws InterruptedException {
-        Optional<RollupQuery> query = RollupQuery.of(task.plan());
-        if (task.isOfSubset() || query.isEmpty()) {
-            return _ -> false;
-        }
-        RollupAnswers.add(query.get(), stored, all);
         Set<BlockMeta> answered = Sets.newIdentityHashSet();
-        answered.addAll(stored.answered());
-        for (List<RecentPart> some : session.recentInBatches()) {
-            BlockSelection local = session.selector().openLocal(some, task);
-            RollupAnswers.add(query.get(), local, all);
-            answered.addAll(local.answered());
+        BlockSelector selector = session.selector();
+        for (BlockSelection blocks : List.of(stored, selector.allLocal(session.recent(), task))) {
+            selector.addRollups(blocks, task, found -> all.add(((Answer.Series) found).series()));
+            answered.addAll(blocks.answered());
         }
         return answered::contains;
     }

@@ -3,7 +3,7 @@ package io.tempo.querier.frontend;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.querier.frontend.index.BlockSelection;
-import io.tempo.querier.frontend.index.IndexedTags;
+import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.TagNamesTask;
@@ -31,8 +31,10 @@ abstract class TagMerger<C> implements Merger {
         this.found = found;
     }
 
-    /** Adds what indexes have, and takes those row groups out of the selection. */
-    abstract void addIndexed(BlockSelection selection) throws InterruptedException;
+    abstract void add(Answer tags);
+
+    /** All tags so far. */
+    abstract Answer known();
 
     abstract boolean isFull();
 
@@ -51,8 +53,8 @@ abstract class TagMerger<C> implements Merger {
             throws InterruptedException {
         // The tenant's limits bound the answer, and an operator may have lifted them.
         session.allowLargeAnswer();
-        BlockSelection selection = session.select(tags.task);
-        tags.addIndexed(selection);
+        BlockSelection selection = session.selector().all(session.blocks(), tags.task);
+        session.selector().addTags(selection, tags.task, tags::add, tags::known);
         boolean usesFlatTables =
                 tags.task.flatQuery().isPresent()
                         && session.blocks().stream().anyMatch(selection::isIndexed);
@@ -95,6 +97,11 @@ abstract class TagMerger<C> implements Merger {
     }
 
     @Override
+    public void merge(PlannedJob job, JobResult result) {
+        add(result.answer());
+    }
+
+    @Override
     public boolean needs(PlannedJob job) {
         return !isFull();
     }
@@ -112,8 +119,8 @@ abstract class TagMerger<C> implements Merger {
             }
 
             @Override
-            void addIndexed(BlockSelection selection) throws InterruptedException {
-                IndexedTags.collect(selection, task.filter(), found);
+            Answer known() {
+                return new Answer.Names(found.names());
             }
 
             @Override
@@ -122,8 +129,8 @@ abstract class TagMerger<C> implements Merger {
             }
 
             @Override
-            public void merge(PlannedJob job, JobResult result) {
-                found.addAll(task.answerOf(result).names());
+            void add(Answer tags) {
+                found.addAll(((Answer.Names) tags).names());
             }
 
             @Override
@@ -141,8 +148,8 @@ abstract class TagMerger<C> implements Merger {
             }
 
             @Override
-            void addIndexed(BlockSelection selection) throws InterruptedException {
-                IndexedTags.collect(selection, task.filter(), found);
+            Answer known() {
+                return new Answer.Values(found.values());
             }
 
             @Override
@@ -151,8 +158,8 @@ abstract class TagMerger<C> implements Merger {
             }
 
             @Override
-            public void merge(PlannedJob job, JobResult result) {
-                found.addAll(task.answerOf(result).values());
+            void add(Answer tags) {
+                found.addAll(((Answer.Values) tags).values());
             }
 
             @Override

@@ -3,6 +3,8 @@ package io.tempo.querier.job;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.index.file.Weighed;
+import io.tempo.core.index.tracerows.SummedRows;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceIds;
@@ -12,6 +14,7 @@ import io.tempo.core.search.TypedValue;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.querier.diagnosis.count.RowsResult;
 
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -78,6 +81,35 @@ public sealed interface Answer {
         @Override
         public long memoryBytes() {
             return rows.memoryBytes();
+        }
+    }
+
+    /**
+     * What indexes say about the blocks of a job.
+     *
+     * @param choices one for each block, in the order of the job's scope
+     * @param dayFiles how many day files were read
+     * @param found the series or tags that the indexes have
+     */
+    record Selection(List<BlockChoice> choices, int dayFiles, Optional<Answer> found) implements Answer {
+
+        @Override
+        public long memoryBytes() {
+            return (long) BlockChoice.BYTES * choices.size() + found.map(Answer::memoryBytes).orElse(0L);
+        }
+    }
+
+    /**
+     * Sums of day files.
+     *
+     * @param terms have the type of the section's pages, and must not be modified
+     * @param blocks the positions in the job's scope of the blocks that the terms include
+     */
+    record Sums(SummedRows<?> section, List<? extends Weighed> terms, BitSet blocks) implements Answer {
+
+        @Override
+        public long memoryBytes() {
+            return terms.stream().mapToLong(Weighed::memoryBytes).sum();
         }
     }
 

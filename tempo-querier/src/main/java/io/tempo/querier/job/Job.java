@@ -26,7 +26,7 @@ public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset
      * wait: for a live-store, or for a few pages.
      */
     public boolean isScan() {
-        return !(task instanceof Task.OfTraces) && !(scope instanceof Scope.Partitions);
+        return !(task instanceof Task.OfTraces || task instanceof IndexTask || scope instanceof Scope.Partitions);
     }
 
     /** Whether several partitions share it, which could have a job each. */
@@ -36,6 +36,6 @@ public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset
 
     /** The features that a process needs to run it. None for the jobs that version 0.8 knows. */
     public Set<JobFeature> requiredFeatures() {
-        return Set.of();
+        return task instanceof IndexTask ? Set.of(JobFeature.INDEX_JOBS) : Set.of();
     }
 }

@@ -38,13 +38,14 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     private final Limits limits;
     private final TraceSearch search;
     private final TraceOrder order;
+    private final Optional<Long> scanLimit;
     private final boolean usesIndex;
     private final boolean canFail;
     private final boolean needsWholeTraces;
     private final LongPredicate durations;
     private final Supplier<List<Pipeline>> fragmentFilters;
 
-    /** Only the query-frontend needs it. */
+    /** Only the query-frontend needs it, for the index jobs. */
     private final Supplier<Condition> condition;
 
     private final long since;
@@ -107,6 +108,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 this.search = SearchExecutor.of(query, positionsFrom);
                 this.order = TraceOrder.of(query.hints());
                 this.usesIndex = query.hints().usesIndex();
+                this.scanLimit = query.hints().scanLimit();
                 this.canFail = query.body() instanceof Pipeline all && Conditions.canFail(all);
                 this.condition = () -> Conditions.of(query);
                 this.needsWholeTraces = SpanRelations.needsWholeTraces(query);
@@ -117,6 +119,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
                 TagSearch byTags = new TagSearch(tags.tags(), tags.minNanos(), tags.maxNanos());
                 this.search = byTags;
                 this.usesIndex = true;
+                this.scanLimit = Optional.empty();
                 this.canFail = false;
                 this.needsWholeTraces =
                         tags.tags().size() > 1 || tags.minNanos() > 0 || tags.maxNanos() > 0;
@@ -198,6 +201,16 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     
+
+    /** About how many stored traces one request may scan; empty for no limit. */
+    public Optional<Long> scanLimit() {
+        return scanLimit;
+    }
+
+    /** Whether it chooses what to scan by the longest trace of each row group. */
+    public boolean needsDurations() {
+        return order == TraceOrder.LONGEST && scanLimit.isPresent();
+    }
 
     public TraceOrder order() {
         return order;

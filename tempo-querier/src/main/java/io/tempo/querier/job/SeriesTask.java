@@ -80,7 +80,7 @@ public boolean isOfSubset() { return subset < 1; }
 
     /** About how many stored traces the query may scan before it samples; empty for no limit. */
     public Optional<Long> scanLimit() {
-        return parsed.hints().findInt("scan_traces").filter(traces -> traces > 0 && !plan.comparesAttributes());
+        return parsed.hints().scanLimit();
     }
 
     @Override

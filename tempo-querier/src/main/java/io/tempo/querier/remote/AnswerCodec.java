@@ -79,6 +79,8 @@ final class AnswerCodec {
             case Answer.Series series ->
                     done.setSeries(ByteString.copyFrom(series.series().toBytes()));
             case Answer.Rows rows -> done.setRows(ByteString.copyFrom(rows.rows().toBytes()));
+            case Answer.Selection selection -> done.setSelection(IndexAnswerCodec.encode(selection));
+            case Answer.Sums sums -> done.setSums(IndexAnswerCodec.encode(sums));
             case Answer.Ids ids -> done.setIds(SplitCodec.encode(ids));
             case Answer.Places places -> done.setPlaces(places(places));
             case Answer.Spans spans -> done.setSpans(spans(spans));
@@ -225,6 +227,8 @@ final class AnswerCodec {
                         PartialSeries.fromBytes(task.plan(), done.getSeries().toByteArray()));
             }
             case ROWS -> rows(done.getRows());
+            case SELECTION -> IndexAnswerCodec.decode(done.getSelection(), job);
+            case SUMS -> IndexAnswerCodec.decode(done.getSums(), job);
             case IDS -> SplitCodec.decode(done.getIds());
             case PLACES -> places(done.getPlaces());
             case SPANS -> spans(done.getSpans());

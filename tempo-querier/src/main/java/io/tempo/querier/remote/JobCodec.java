@@ -26,6 +26,7 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.SeriesEncoding;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.count.RowsQuery;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.Positions;
 import io.tempo.querier.job.RowsTask;
@@ -62,6 +63,7 @@ final class JobCodec {
             case SearchTask task -> message.setSearch(search(task));
             case SeriesTask task -> message.setSeries(series(task));
             case RowsTask task -> message.setRows(ByteString.copyFrom(task.question().toBytes()));
+            case IndexTask<?> task -> message.setIndex(IndexJobCodec.encode(task, job.tenant()));
             case TagNamesTask task -> message.setNames(names(task));
             case TagValuesTask task -> message.setValues(values(task));
             case Task.OfParts<?> _ -> message.setFind(FindTracesMessage.getDefaultInstance());
@@ -210,6 +212,7 @@ final class JobCodec {
             case SEARCH -> search(message.getSearch());
             case SERIES -> series(message.getSeries());
             case ROWS -> rows(message.getRows());
+            case INDEX -> IndexJobCodec.decode(message.getIndex(), new TenantId(message.getTenant()));
             case NAMES -> names(message.getNames());
             case VALUES -> values(message.getValues());
             case FIND ->

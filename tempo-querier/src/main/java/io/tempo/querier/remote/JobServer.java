@@ -179,6 +179,11 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
         }
 
         @Override
+        public synchronized String name() {
+            return name;
+        }
+
+        @Override
         public Set<JobFeature> features() {
             return features;
         }

@@ -7,6 +7,7 @@ import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -104,7 +105,7 @@ final class LiveStoreCalls implements AutoCloseable {
 
     private Duration timeout() {
         return switch (job.task()) {
-            case Task.OfTables<?> _, Task.OfParts<?> _, RowsTask _ -> client.config().search().queryTimeout();
+            case Task.OfTables<?> _, Task.OfParts<?> _, RowsTask _, IndexTask<?> _ -> client.config().search().queryTimeout();
             case Task.OfTraces<?> task -> client.config().traceById().queryTimeout();
         };
     }

@@ -10,6 +10,7 @@ import io.tempo.core.jobs.Window;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.RowsTask;
@@ -47,7 +48,7 @@ final class SplitCodec {
                             .setMaxParts(find.maxParts());
             case Task.ListRecent list -> split.setListRecent(list.withIds());
             case Task.ReadRecent read -> split.setReadRecent(bytes(read.ids()));
-            case Task.OfTables<?> _, Task.OfTraces<?> _, RowsTask _ -> {}
+            case Task.OfTables<?> _, Task.OfTraces<?> _, RowsTask _, IndexTask<?> _ -> {}
         }
         if (job.scope() instanceof Scope.Shares all) {
             for (SourceFragments share : all.shares()) {

@@ -3,10 +3,13 @@ package io.tempo.querier.remote;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.Roster;
 import io.tempo.core.peers.remote.PeerClient;
+import io.tempo.querier.job.Affinity;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -18,12 +21,13 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Gives each scan of a stored block to the member that owns the block's id, so that a query uses
- * the processors of all members, and each caches only its share. If that fails in any way, the scan
- * runs here, so no answer depends on another member. Thread-safe.
+ * Gives each scan of a stored block, and each job on day files, to the member that owns its key, so
+ * that a query uses the processors of all members, and each caches only its share. If that fails in
+ * any way, the scan runs here, so no answer depends on another member. Thread-safe.
  */
 public final class SpreadScans implements JobRunner {
     private static final Logger LOG = LoggerFactory.getLogger(SpreadScans.class);
@@ -51,10 +55,19 @@ public final class SpreadScans implements JobRunner {
 
     @Override
     public JobResult run(Job job, JobControl control) {
-        return firstBlock(job)
-                .flatMap(block -> roster.get().otherOwner(block.blockId(), this::takesScans))
+        return dayFile(job)
+                .or(() -> firstBlock(job).map(BlockMeta::blockId))
+                .flatMap(id -> roster.get().otherOwner(id, this::takesScans))
                 .flatMap(owner -> ask(owner, job, control))
                 .orElseGet(() -> local.run(job, control));
+    }
+
+    /** An index job without a day file is too short to be worth a call. */
+    private static Optional<UUID> dayFile(Job job) {
+        return job.task() instanceof IndexTask<?> task
+                        && task.files().stream().anyMatch(IndexEntry::isDayFile)
+                ? Optional.of(new UUID(0, Affinity.of(job).orElseThrow()))
+                : Optional.empty();
     }
 
     private static Optional<BlockMeta> firstBlock(Job job) {

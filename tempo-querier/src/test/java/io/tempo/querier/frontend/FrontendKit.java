@@ -37,6 +37,7 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.api.ProtoJson;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
@@ -461,5 +462,14 @@ public final class FrontendKit {
         public RecentView open(TenantId tenant) {
             return new FixedView(Set.of(), List.of(), () -> {});
         }
+    }
+
+    /** A row group of a stored block that does not exist. */
+    static Scope rowGroup(int block, int rowGroup) {
+        BlockMeta meta =
+                new BlockMeta(
+                        "vParquet5", new UUID(7, 1000L * block), "t", Instant.EPOCH, Instant.EPOCH,
+                        1, 1, 1, rowGroup + 1, 1, 1, List.of(), 1, List.of(), List.of(), 0);
+        return new Scope.StoredBlock(meta, rowGroup, rowGroup + 1);
     }
 }

@@ -8,6 +8,7 @@ import static io.tempo.querier.frontend.RandomBlocks.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
@@ -24,6 +25,7 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.remote.Wire;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -49,9 +51,9 @@ final class GroupedQueriesTest {
     private static final long BLOCK_NANOS = 200 * SECOND;
 
     private static final long END = START + 14 * DAY;
-    private static final int GROUP = 32;
+    static final int GROUP = 32;
     private static final int SPANS = 40;
-    private static final double ROOMY = 10;
+    static final double ROOMY = 10;
 
     private static final List<String> CHARTS =
             List.of(
@@ -59,12 +61,13 @@ final class GroupedQueriesTest {
                     "{ } | quantile_over_time(duration, 0.5, 0.99) by (name)",
                     "{ status = error } | histogram_over_time(duration)");
 
-    private static IndexKit history(int blocks, double share) throws IOException {
+    static IndexKit history(int blocks, double share) throws IOException {
         IndexKit kit = new IndexKit();
         for (int block = 0; block < blocks; block++) {
             kit.write(spans(block, START + 77 * SECOND + block * BLOCK_NANOS, SPANS).columns());
         }
         kit.indexInGroups(GROUP, share);
+        kit.wire = Wire::to;
         return kit;
     }
 
@@ -130,7 +133,7 @@ final class GroupedQueriesTest {
     }
 
     /** The results of a lookup by ID, a search, tag names and tag values. */
-    private static List<Object> lookups(IndexKit.Server server, boolean usesIndex)
+    static List<Object> lookups(IndexKit.Server server, boolean usesIndex)
             throws InterruptedException {
         TraceQuery trace =
                 new TraceQuery(
@@ -159,7 +162,7 @@ final class GroupedQueriesTest {
                         .sorted());
     }
 
-    private static List<Object> charts(IndexKit.Server server, boolean usesIndex)
+    static List<Object> charts(IndexKit.Server server, boolean usesIndex)
             throws InterruptedException {
         // The steps of Explore, of Traces Drilldown with 64 and 50 points, and of the web UI.
         List<TimeAxis> axes =
@@ -177,8 +180,8 @@ final class GroupedQueriesTest {
         return results;
     }
 
-    private static void assertResultsOfScans(
-            IndexKit kit, List<Object> lookups, List<Object> charts) throws InterruptedException {
+    static void assertResultsOfScans(IndexKit kit, List<Object> lookups, List<Object> charts)
+            throws InterruptedException {
         try (IndexKit.Server server = kit.server()) {
             assertThat(lookups).isEqualTo(lookups(server, false));
             assertThat(charts).isEqualTo(charts(server, false));
@@ -206,6 +209,34 @@ final class GroupedQueriesTest {
         IndexKit kit = history(GROUP, ROOMY);
         kit.live.remove(17);
         kit.live.removeFirst();
+        try (IndexKit.Server server = kit.server()) {
+            assertResultsOfScans(kit, lookups(server, true), charts(server, true));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(doubles = {0.03, 0.06, 0.12})
+    void allPartsOfAGroupShareOneBudget(double share) throws Exception {
+        IndexKit kit = history(GROUP, share);
+        IndexCatalog catalog = kit.indexes.survey(IndexKit.TENANT);
+        long stored =
+                kit.live.stream()
+                        .mapToLong(
+                                block ->
+                                        block.size()
+                                                + catalog.blockIndex(block.blockId())
+                                                        .orElseThrow()
+                                                        .size())
+                        .sum();
+        long least = history(GROUP, 0).indexes.survey(IndexKit.TENANT).dayFiles().getFirst().size();
+        long most =
+                history(GROUP, ROOMY).indexes.survey(IndexKit.TENANT).dayFiles().getFirst().size();
+        // The head is in no budget, and lists a page for each section of each member.
+        long budget =
+                Math.max((long) (share * stored), least + (long) (share * stored / 3))
+                        + 250 * GROUP;
+        assertThat(most).as("without a limit").isGreaterThan(budget);
+        assertThat(catalog.dayFiles().getFirst().size()).isLessThanOrEqualTo(budget);
         try (IndexKit.Server server = kit.server()) {
             assertResultsOfScans(kit, lookups(server, true), charts(server, true));
         }

@@ -39,6 +39,7 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
@@ -69,8 +70,8 @@ public final class IndexKit {
         final QueryFrontend frontend;
         final Querier querier;
 
-        private final JobQueue queue;
-        private final LocalWorkers workers;
+        final JobQueue queue;
+        final LocalWorkers workers;
 
         Server(long answerBytes) {
             this(FrontendKit.memory(answerBytes), TestQueriers.scheduler());
@@ -80,7 +81,7 @@ public final class IndexKit {
             BlockStore own =
                     new BlockStore(reads.over(objects), 1 << 26, 1 << 24, new ColumnCache(1 << 26));
             BlockList list = new BlockList(Clock.systemUTC());
-            live.forEach(meta -> list.add(TENANT, meta));
+            list.update(TENANT, live, Set.of(), List.of(), Set.of());
             FrontendMetrics metrics = new FrontendMetrics(new SimpleMeterRegistry());
             queue = new JobQueue(CONFIG.maxOutstandingPerTenant(), metrics);
             frontend =

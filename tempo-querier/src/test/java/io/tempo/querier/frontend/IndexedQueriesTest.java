@@ -24,8 +24,8 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.IndexUse;
+import io.tempo.querier.job.BlockChoice;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
@@ -354,7 +354,7 @@ final class IndexedQueriesTest {
                                     Map.of(
                                             "the index cannot answer or exclude it",
                                             1,
-                                            BlockSelection.UNUSABLE,
+                                            BlockChoice.UNUSABLE,
                                             1,
                                             "no index",
                                             1)));

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -147,7 +148,7 @@ final class JobQueueTest {
                         room ->
                                 room.supporting(Set.of(feature)).isFor(false, Set.of())
                                         ? new JobQueue.Offer(
-                                                new Stubborn(), false, new HashSet<>(), Set.of(feature))
+                                                new Stubborn(), false, new HashSet<>(), Set.of(feature), OptionalLong.empty())
                                         : null);
         Keeping current = new Keeping();
         current.features = JobFeature.ofMask(JobFeature.toMask(JobFeature.ALL));

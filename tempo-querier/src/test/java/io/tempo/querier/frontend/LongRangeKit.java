@@ -15,7 +15,9 @@ import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.SpanSource.Question;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.TraceColumns;
+import io.tempo.querier.remote.Wire;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -46,7 +48,7 @@ final class LongRangeKit {
 
     final IndexKit index = new IndexKit();
 
-    /** The jobs that queriers have run. */
+    /** The jobs that queriers have run, without index jobs. */
     final AtomicInteger jobs = new AtomicInteger();
 
     private final Random random = new Random(7);
@@ -79,6 +81,9 @@ final class LongRangeKit {
         index.wire =
                 querier ->
                         (job, control) -> {
+                            if (job.task() instanceof IndexTask) {
+                                return Wire.to(querier).run(job, control);
+                            }
                             jobs.incrementAndGet();
                             return querier.run(job, control);
                         };

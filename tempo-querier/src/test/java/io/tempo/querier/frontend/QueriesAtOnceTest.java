@@ -122,7 +122,7 @@ final class QueriesAtOnceTest {
             Scope scope =
                     switch (kind) {
                         case 0 -> new Scope.Live(null);
-                        case 1 -> new Scope.StoredBlock(null, 0, 1);
+                        case 1 -> FrontendKit.rowGroup(0, 0);
                         default -> new Scope.Partitions(List.of(index), StoredBlocks.NONE);
                     };
             Task<?> task = new Task.FindTraces(List.of(new TraceId(number + 1, index)));

@@ -344,7 +344,7 @@ final class QueryRunTest {
         CountDownLatch cancelled = new CountDownLatch(2);
         queue.connect(2, 2, 0, new TestWorker(given::add));
         List<PlannedJob> jobs =
-                List.of(job(new Scope.Live(null)), job(new Scope.StoredBlock(null, 0, 1)));
+                List.of(job(new Scope.Live(null)), job(FrontendKit.rowGroup(0, 0)));
         CompletableFuture<Boolean> freeAtTheEnd =
                 run(
                                 new TestMerger((_, _) -> {}, false).plan(jobs, 2, 2),

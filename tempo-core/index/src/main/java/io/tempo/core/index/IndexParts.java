@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -36,7 +37,7 @@ final class IndexParts {
                     new FlatTablePart(),
                     new RowsPart());
 
-    /** The parts that jobs read. Only a query-frontend reads rollups. */
+    /** The parts that scans read. Only index jobs read rollups. */
     static final List<IndexPart> FOR_JOBS =
             ALL.stream().filter(part -> !(part instanceof RollupPart)).toList();
 
@@ -111,10 +112,34 @@ final class IndexParts {
     }
 
     /**
+     * The parts share one budget, and the rollups get what the others have left. The budget also
+     * pays for the layer that the blocks' own rollups have beyond their share.
+     */
+    private static void writeGroup(
+            List<IndexFile> blocks, double share, IndexWriter out, long memoryBytes)
+            throws IOException {
+        long maxBytes = 0;
+        for (IndexFile block : blocks) {
+            long extra = RollupPart.bytesBeyondShare(block);
+            long stored = block.members().getFirst().dataBytes() + block.size() - extra;
+            maxBytes += (long) (share * stored) - extra;
+        }
+        for (IndexPart part :
+                ALL.stream().sorted(Comparator.comparing(RollupPart.class::isInstance)).toList()) {
+            part.mergeGroup(blocks, out, memoryBytes, maxBytes - out.sizeWithHeadPages());
+            if (part instanceof ValuesPart) {
+                // A value index cannot be cut, and without sums a query would read every block.
+                maxBytes = Math.max(maxBytes, out.sizeWithHeadPages() + maxBytes / 3);
+            }
+        }
+    }
+
+    /**
      * Writes a day file from the indexes of single blocks; returns its size.
      *
      * @param groupShare for a group of large blocks, the size to keep to, as a share of the blocks
-     *     and their indexes. Only the summary and the value index may exceed it
+     *     and their indexes. It is exceeded only if the summary and the value index take two thirds
+     *     of it
      */
     static long writeDay(
             List<IndexFile> blocks,
@@ -124,15 +149,10 @@ final class IndexParts {
             BooleanSupplier cancelled)
             throws IOException {
         IndexWriter writer = new IndexWriter(out, cancelled);
-        long spareBytes = 0;
-        for (IndexFile block : blocks) {
-            long stored = block.members().getFirst().dataBytes() + block.size();
-            spareBytes += (long) (groupShare.orElse(0) * stored) - ValuesPart.bytes(block);
-        }
-        for (IndexPart part : ALL) {
-            if (groupShare.isPresent()) {
-                part.mergeGroup(blocks, writer, memoryBytes, spareBytes);
-            } else {
+        if (groupShare.isPresent()) {
+            writeGroup(blocks, groupShare.getAsDouble(), writer, memoryBytes);
+        } else {
+            for (IndexPart part : ALL) {
                 part.merge(blocks, writer, memoryBytes);
             }
         }

@@ -79,8 +79,8 @@ public final class IndexStore {
     /** Blocks of this size have day files of their own, which are called groups. */
     public static final long LARGE_BYTES = 512L << 20;
 
-    /** A group adds at most 3% to the store. The rest of that is for the small parts. */
-    private static final double GROUP_SHARE = 0.027;
+    /** A group adds at most 3% to the store. The rest of that is for its head. */
+    private static final double GROUP_SHARE = 0.0295;
 
     /** What a member adds to the head, the summary and the times of a day file, at most. */
     private static final int MEMBER_TAIL_BYTES = 1500;
@@ -138,7 +138,7 @@ public final class IndexStore {
         return new IndexStore(local.store(), 256 << 10);
     }
 
-    /** Writes the indexes of blocks that no query-frontend sees, so without rollups. */
+    /** Writes the indexes of blocks that get no index jobs, so without rollups. */
     public static IndexStore forJobs(BlockStore blocks) {
         return new IndexStore(blocks, 0, IndexParts.FOR_JOBS);
     }

@@ -7,16 +7,21 @@ import java.util.BitSet;
  * hash of both, so a member that joins or leaves moves only its own items. The hashes must not
  * change, since versions run side by side in upgrades.
  */
-final class Rendezvous {
+public final class Rendezvous {
     private Rendezvous() {}
 
     /** A member's key, which stays the same as long as it keeps its disk. */
     static long key(Member member) {
-        return mix(member.name().hashCode());
+        return key(member.name());
+    }
+
+    /** Returns the key of a member with this name. */
+    public static long key(String name) {
+        return mix(name.hashCode());
     }
 
     /** The index of the key that owns an item; -1 if all are excluded. */
-    static int owner(long item, long[] keys, BitSet excluded) {
+    public static int owner(long item, long[] keys, BitSet excluded) {
         int best = -1;
         long bestScore = 0;
         for (int m = 0; m < keys.length; m++) {

@@ -59,4 +59,9 @@ public record Hints(List<Hint> list) {
                                         ? v.number()
                                         : null);
     }
+
+    /** The value of {@code scan_traces}; empty if the query's scans have no limit. */
+    public Optional<Long> scanLimit() {
+        return findInt("scan_traces").filter(traces -> traces > 0);
+    }
 }

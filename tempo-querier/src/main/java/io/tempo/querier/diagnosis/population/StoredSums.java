@@ -17,6 +17,7 @@ import io.tempo.querier.diagnosis.count.SumStoredCounts;
 import io.tempo.querier.diagnosis.count.TraceRange;
 import io.tempo.querier.frontend.DiagnosisQueries;
 import io.tempo.querier.job.SourceFragments;
+import io.tempo.querier.job.SumsQuery;
 
 import java.util.Collections;
 import java.util.List;
@@ -70,22 +71,23 @@ final class StoredSums {
         long end = all.plan().endSecond() + 1;
         long from = Math.min(end, Math.ceilDiv(start, step) * step);
         long to = Math.max(from, end / step * step);
-        Consumer<CountTable> add =
-                sum -> {
-                    all.add(sum, from, to);
-                    session.hold(all.memoryBytes());
-                };
         if (from < to) {
             List<SourceFragments> rest =
                     queries.readSums(
-                            SummedRows.counts(stored),
+                            new SumsQuery.Counts(stored, all.plan(), from, to),
                             sourcesIn(TraceRange.of(from, to - 1)),
-                            (sum, _) -> add.accept(sum.table()));
+                            (sum, _) -> {
+                                all.add(sum.table());
+                                session.hold(all.memoryBytes());
+                            });
             ask(
                     rest,
                     new SumStoredCounts(stored),
                     new SumStoredCounts(new CountPlan(from, to - 1, step, stored.kinds())),
-                    (_, answer) -> add.accept(answer.countTable()));
+                    (_, answer) -> {
+                        all.add(answer.countTable(), from, to);
+                        session.hold(all.memoryBytes());
+                    });
         }
         // The range begins and ends within a stored step.
         Set<Kind> kinds = Sets.intersection(stored.kinds(), all.plan().kinds());
@@ -113,27 +115,19 @@ final class StoredSums {
         SeriesList routes = session.newSeriesList(stepSeconds);
         long from = time.startSecond() / stepSeconds * stepSeconds;
         long to = (time.endSecond() / stepSeconds + 1) * stepSeconds;
+        SumsQuery.Routes query = new SumsQuery.Routes(stepSeconds, from, to, routes.maxCells());
         Consumer<RouteSeries> add =
                 series -> {
-                    RouteSeries own = series.between(from, to);
-                    // Lengthening the steps of each term is much cheaper than of all together.
-                    routes.add(
-                            own.stepSeconds() == stepSeconds
-                                    ? own
-                                    : RouteSeries.sum(
-                                            List.of(own), stepSeconds, Integer.MAX_VALUE));
+                    routes.add(series);
                     session.holdJoin(routes.memoryBytes());
                 };
         List<SourceFragments> rest =
-                queries.readSums(
-                        SummedRows.routes(stepSeconds),
-                        sourcesIn(time),
-                        (sum, _) -> add.accept(sum));
+                queries.readSums(query, sourcesIn(time), (sum, _) -> add.accept(sum));
         ask(
                 rest,
                 new CountRoutes(SelectedTraces.ofAll(ALL_TIMES, KeyBloomFilter.NONE), stepSeconds),
                 new CountRoutes(SelectedTraces.ofAll(time, KeyBloomFilter.NONE), stepSeconds),
-                (_, answer) -> add.accept(answer.routes()));
+                (_, answer) -> add.accept(query.cut(answer.routes())));
         session.keepJoin(routes.memoryBytes());
         return routes;
     }

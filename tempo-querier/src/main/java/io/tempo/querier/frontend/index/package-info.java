@@ -1,5 +1,5 @@
 /**
- * Asks index files before a query is planned: which row groups can match, and what summaries and
- * rollups answer without a job. Knows nothing of the queue or of how results are merged.
+ * Plans the index jobs of a query, and merges their results into the selection of row groups that
+ * still need a scan. Reads no index file except the catalog; {@link io.tempo.querier.index} does.
  */
 package io.tempo.querier.frontend.index;

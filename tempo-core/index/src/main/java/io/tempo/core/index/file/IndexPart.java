@@ -33,7 +33,7 @@ public interface IndexPart {
      * As {@link #merge}, for a group of large blocks. Where the part leaves out what the blocks'
      * own indexes have, it must tell queries so.
      *
-     * @param spareBytes what the file may take beside its value index
+     * @param spareBytes what the file may still take; may be negative
      */
     default void mergeGroup(
             List<IndexFile> blocks, IndexWriter out, long memoryBytes, long spareBytes)

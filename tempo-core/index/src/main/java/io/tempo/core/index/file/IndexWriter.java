@@ -60,6 +60,11 @@ public final class IndexWriter {
         return size;
     }
 
+    /** The bytes that were written so far, and those of the pages that wait for the head. */
+    public long sizeWithHeadPages() {
+        return size + held.stream().mapToLong(page -> page.stored.length()).sum();
+    }
+
     /** Offers what a part has left of its share of the current row group to a later part. */
     public void offerUnused(long bytes) {
         unusedBytes = Math.max(0, bytes);

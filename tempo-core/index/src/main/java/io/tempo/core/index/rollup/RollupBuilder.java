@@ -58,7 +58,7 @@ final class RollupBuilder implements IndexPart.Builder {
     private boolean leftOut;
 
     RollupBuilder(BlockReader block, long memoryBytes) {
-        this.maxBytes = LEAST_BYTES + (long) (block.meta().size() * SHARE_OF_BLOCK);
+        this.maxBytes = usualBytes(block.meta().size());
         this.requestSketchBytes = (long) (block.meta().size() * SHARE_OF_REQUEST_SKETCHES);
         long affordable =
                 Math.min(
@@ -114,6 +114,11 @@ final class RollupBuilder implements IndexPart.Builder {
             out.page(RollupPart.SECTIONS, kept.getOrDefault(section, new byte[0]));
         }
         out.headPage(RollupPart.DIRECTORIES, groups);
+    }
+
+    /** The budget for the rollup of a block of this size, without {@link #REQUEST_SKETCHES}. */
+    static long usualBytes(long blockBytes) {
+        return LEAST_BYTES + (long) (blockBytes * SHARE_OF_BLOCK);
     }
 
     /** Keeps the pages that fit the budget, without those that others make unnecessary. */

@@ -39,6 +39,12 @@ public final class RollupPart implements IndexPart {
         return Sums.of(file).hasAllSections();
     }
 
+    /** The stored bytes by which the rollup in a block's index exceeds its usual share. */
+    public static long bytesBeyondShare(IndexFile block) {
+        long share = RollupBuilder.usualBytes(block.members().getFirst().dataBytes());
+        return Math.max(0, block.bytes(SECTIONS, 0, block.pageCount(SECTIONS)) - share);
+    }
+
     static boolean isIn(IndexFile file) {
         return file.pageCount(DIRECTORIES) == file.members().size();
     }

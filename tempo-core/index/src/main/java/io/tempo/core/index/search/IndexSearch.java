@@ -1,11 +1,14 @@
 package io.tempo.core.index.search;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.Operator;
 
 import java.io.IOException;
@@ -87,6 +90,16 @@ public final class IndexSearch {
         RowGroupTimes times = TimesPart.of(file).get(rowGroup);
         TimeRanges ranges = window.overlap == Overlap.TRACES ? times.traces() : times.spanStarts();
         return ranges.lastEndWithin(window.startNanos, window.endNanos);
+    }
+
+    /** The duration of the longest trace in nanoseconds, for the row groups where it is known. */
+    public Map<Integer, Long> longestTraces() throws IOException {
+        Summary summary = Summary.of(file);
+        String name = Intrinsic.TRACE_DURATION.text();
+        return summary.fields().containsKey(name)
+                ? Maps.transformValues(
+                        summary.values(file, name).bounds(), bounds -> (long) bounds.max())
+                : Map.of();
     }
 
     /**

@@ -9,7 +9,6 @@ import io.tempo.core.index.search.Summary.ValuesPage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The part of an index with the summary and the value index. They are made together, since both
@@ -40,13 +39,6 @@ public final class ValuesPart implements IndexPart {
             List<IndexFile> blocks, IndexWriter out, long memoryBytes, long spareBytes)
             throws IOException {
         write(blocks, out, memoryBytes).write(out);
-    }
-
-    /** The stored bytes of a file's summary and value index. A day file repeats about as many. */
-    public static long bytes(IndexFile file) {
-        return Stream.of(ValueHashSet.PART, Summary.PART, Summary.VALUES_PART)
-                .mapToLong(part -> file.bytes(part, 0, file.pageCount(part)))
-                .sum();
     }
 
     private static LostValues write(List<IndexFile> blocks, IndexWriter out, long memoryBytes)

@@ -114,6 +114,14 @@ public final class RowsPart implements IndexPart {
     @Override
     public void merge(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
             throws IOException {
-        SummedRowsWriter.write(blocks, out, memoryBytes);
+        SummedRowsWriter.write(blocks, out, memoryBytes, Long.MAX_VALUE);
+    }
+
+    /** Half of the room stays for the sums of the rollups. */
+    @Override
+    public void mergeGroup(
+            List<IndexFile> blocks, IndexWriter out, long memoryBytes, long spareBytes)
+            throws IOException {
+        SummedRowsWriter.write(blocks, out, memoryBytes, Math.max(0, spareBytes / 2));
     }
 }

@@ -37,6 +37,11 @@ public final class SeriesList {
         return stepSeconds;
     }
 
+    /** Returns the number of cells beyond which rare series are merged. */
+    public int maxCells() {
+        return maxCells;
+    }
+
     /** Adds series to the list. This list's step must be a multiple of theirs. */
     public void add(RouteSeries series) {
         keep(series);

@@ -5,13 +5,17 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.core.counts.Stratum.Kind;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * One section of a day file with sums of what its members' {@link RowsPart} has counted. Each page
@@ -32,10 +36,15 @@ public final class SummedRows<T extends Weighed> {
 
     /** The errors of each member, by its number in the file. */
     public static final SummedRows<ErrorsByBlock> ERRORS =
-            new SummedRows<>("errors", ErrorsByBlock.class, ErrorsByBlock::fromBytes);
+            new SummedRows<>(
+                    "errors",
+                    ErrorsByBlock.class,
+                    ErrorsByBlock::toBytes,
+                    ErrorsByBlock::fromBytes);
 
     private final String name;
     private final Class<T> type;
+    private final Function<T, byte[]> encoder;
     private final IndexFile.PageDecoder<T> decoder;
 
     /** A page of counts. The table is shared, and must not be modified. */
@@ -46,7 +55,12 @@ public final class SummedRows<T extends Weighed> {
         }
     }
 
-    private SummedRows(String name, Class<T> type, IndexFile.PageDecoder<T> decoder) {
+    private SummedRows(
+            String name,
+            Class<T> type,
+            Function<T, byte[]> encoder,
+            IndexFile.PageDecoder<T> decoder) {
+        this.encoder = encoder;
         this.name = name;
         this.type = type;
         this.decoder = decoder;
@@ -61,6 +75,7 @@ public final class SummedRows<T extends Weighed> {
         return new SummedRows<>(
                 plan.equals(REQUEST_PLAN) ? "requests" : "spans",
                 Counts.class,
+                counts -> counts.table.toBytes(),
                 page -> new Counts(CountTable.fromBytes(page)));
     }
 
@@ -74,7 +89,37 @@ public final class SummedRows<T extends Weighed> {
         return new SummedRows<>(
                 "routes-" + stored + "s",
                 RouteSeries.class,
+                SummedRows::toBytes,
                 page -> RouteSeries.read(new PageInput(page)));
+    }
+
+    static byte[] toBytes(RouteSeries series) {
+        PageOutput page = new PageOutput();
+        series.write(page);
+        return page.toByteArray();
+    }
+
+    /**
+     * Returns a sum as the type of this section's pages.
+     *
+     * @throws ClassCastException if it is of another section
+     */
+    public T cast(Weighed sum) {
+        return type.cast(sum);
+    }
+
+    /** Returns the bytes of a page with a sum, which must be of this section. */
+    public byte[] encode(Weighed sum) {
+        return encoder.apply(cast(sum));
+    }
+
+    /**
+     * Reads what {@link #encode} has returned.
+     *
+     * @throws IOException if the bytes are damaged
+     */
+    public T decode(byte[] page) throws IOException {
+        return decoder.decode(ByteBuffer.wrap(page).order(ByteOrder.LITTLE_ENDIAN));
     }
 
     /** The version changes with those of the sections of {@link RowsPart} that are summed. */

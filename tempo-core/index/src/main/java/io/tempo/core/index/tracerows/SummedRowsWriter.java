@@ -1,5 +1,7 @@
 package io.tempo.core.index.tracerows;
 
+import com.google.common.math.LongMath;
+
 import io.tempo.core.counts.CountPlan;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.file.IndexFile;
@@ -49,8 +51,10 @@ final class SummedRowsWriter {
         byte[] finish();
     }
 
-    static void write(List<IndexFile> blocks, IndexWriter out, long memoryBytes)
+    /** Writes all sections; together they take at most {@code maxBytes}. */
+    static void write(List<IndexFile> blocks, IndexWriter out, long memoryBytes, long maxBytes)
             throws IOException {
+        long maxFileBytes = LongMath.saturatedAdd(out.size(), maxBytes);
         List<Section> sections = new ArrayList<>();
         sections.add(
                 new Section(SummedRows.ERRORS, new ErrorSum(blocks.size()), SHARE_OF_BLOCKS, out));
@@ -58,7 +62,7 @@ final class SummedRowsWriter {
             sections.add(
                     new Section(SummedRows.counts(plan), new CountSum(plan), SHARE_OF_BLOCKS, out));
         }
-        for (int step : SummedRows.ROUTE_STEPS) {
+        for (int step : SummedRows.ROUTE_STEPS.reversed()) {
             double share =
                     step == SummedRows.ROUTE_STEPS.getLast()
                             ? SHARE_OF_BLOCKS
@@ -80,12 +84,12 @@ final class SummedRowsWriter {
                 section.spareBytes +=
                         section.share * (double) block.members().getFirst().dataBytes();
                 if (!section.sum.fits(sumBytes)) {
-                    section.endPage();
+                    section.endPage(maxFileBytes);
                 }
             }
         }
         for (Section section : sections) {
-            section.finish();
+            section.finish(maxFileBytes);
         }
     }
 
@@ -105,10 +109,10 @@ final class SummedRowsWriter {
             this.out = out;
         }
 
-        void endPage() throws IOException {
+        void endPage(long maxFileBytes) throws IOException {
             byte[] page = sum.finish();
             int bytes = StoredPage.of(page).length();
-            if (bytes <= spareBytes) {
+            if (bytes <= spareBytes && out.size() + bytes <= maxFileBytes) {
                 spareBytes -= bytes;
                 out.page(name.section(), page);
                 directory.writeBits(members);
@@ -116,9 +120,9 @@ final class SummedRowsWriter {
             members.clear();
         }
 
-        void finish() throws IOException {
+        void finish(long maxFileBytes) throws IOException {
             if (!members.isEmpty()) {
-                endPage();
+                endPage(maxFileBytes);
             }
             if (directory.size() > 0) {
                 out.headPage(name.directory(), directory.toByteArray());
@@ -199,10 +203,9 @@ final class SummedRowsWriter {
 
         @Override
         public byte[] finish() {
-            PageOutput page = new PageOutput();
-            sum.build().write(page);
+            byte[] page = SummedRows.toBytes(sum.build());
             sum = new RouteSeries.Builder(stepSeconds);
-            return page.toByteArray();
+            return page;
         }
     }
 }

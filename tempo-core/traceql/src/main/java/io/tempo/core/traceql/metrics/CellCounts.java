@@ -84,6 +84,13 @@ final class CellCounts {
         size = all;
     }
 
+    /** Multiplies the counts of both halves by a factor for each interval. */
+    void scale(double[] factors) {
+        for (int i = 0; i < (cells == null ? width : size); i++) {
+            counts[i] *= factors[(cells == null ? i : cells[i]) % factors.length];
+        }
+    }
+
     /** The sum over cells {@code [from, to)}. */
     double sum(int from, int to) {
         double sum = 0;

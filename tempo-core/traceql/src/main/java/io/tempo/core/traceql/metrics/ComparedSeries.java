@@ -337,6 +337,16 @@ final class ComparedSeries extends UnitSeries {
         }
     }
 
+    @Override
+    void scale(double[] factors) {
+        for (Occurrences attribute : attributes.values()) {
+            for (int cell = 0; cell < attribute.total.length; cell++) {
+                attribute.add(cell, attribute.total[cell] * (factors[cell % intervals] - 1));
+            }
+            attribute.values.values().forEach(counts -> counts.scale(factors));
+        }
+    }
+
     /** Forgets rare values, when there are twice as many as are kept. */
     private void shrink(Occurrences occurrences) {
         int most = 2 * kept();

@@ -206,4 +206,9 @@ final class GroupedSeries extends UnitSeries {
         return new ExemplarSet.Candidate(
                 traceId, keys.get(group), exponent, new Exemplar(labels, value, startNanos));
     }
+
+    @Override
+    void scale(double[] factors) {
+        accumulator().scale(factors);
+    }
 }

@@ -104,6 +104,13 @@ public final class MetricsPlan {
         return units.stream().anyMatch(unit -> unit.function() instanceof MetricsFunction.Compare);
     }
 
+    /** Whether {@code compare} has a time range for its selection that overlaps these unix nanoseconds. */
+    public boolean selectsTime(long fromNanos, long toNanos) {
+        return units.stream()
+                .anyMatch(unit -> unit.function() instanceof MetricsFunction.Compare compare
+                        && compare.endNanos() > 0 && compare.startNanos() <= toNanos && compare.endNanos() >= fromNanos);
+    }
+
     /** Whether it samples the spans of each table, or keeps only the frequent values of each. */
     public boolean isApproximate() {
         return comparesAttributes() || units.stream().anyMatch(unit -> !unit.sampling().equals(Sampling.NONE));

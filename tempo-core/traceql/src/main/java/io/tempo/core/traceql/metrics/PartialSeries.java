@@ -66,10 +66,9 @@ public final class PartialSeries {
 
     /**
      * Scales a sample up: multiplies the number of spans in each interval by a factor of at least 1.
-     * Not for {@code compare}.
      */
     public void scale(double[] factors) {
-        units.forEach(unit -> ((GroupedSeries) unit).accumulator().scale(factors));
+        units.forEach(unit -> unit.scale(factors));
     }
 
     /**

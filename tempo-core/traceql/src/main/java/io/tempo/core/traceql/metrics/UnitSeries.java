@@ -19,6 +19,9 @@ abstract sealed class UnitSeries permits GroupedSeries, ComparedSeries {
     /** Adds what other tables contribute to the same unit. */
     abstract void add(UnitSeries other);
 
+    /** As {@link PartialSeries#scale}. */
+    abstract void scale(double[] factors);
+
     /** The series, when all is added up. Changes nothing. */
     abstract List<PointSeries> finish();
 

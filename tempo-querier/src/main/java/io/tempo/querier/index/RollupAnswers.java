@@ -1,6 +1,5 @@
-package io.tempo.querier.frontend.index;
+package io.tempo.querier.index;
 
-import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.index.rollup.RollupQuery;
@@ -10,7 +9,8 @@ import io.tempo.core.memory.QueryAccount;
 import io.tempo.core.memory.Reservation;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
-import io.tempo.querier.frontend.index.IndexedBlocks.Block;
+import io.tempo.querier.index.IndexedBlocks.Block;
+import io.tempo.querier.job.BlockChoice;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -23,37 +23,19 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Answers metrics queries from the rollups of blocks, which then get no job. */
-public final class RollupAnswers {
+final class RollupAnswers {
 
     private static final String TOO_COARSE = "the rollup lacks the resolution or a field";
 
     /** Files that are asked together and that the query does not hold take at most this heap. */
     private static final int MAX_OPEN_BYTES = 8 << 20;
 
-    /** At most so many blocks are scanned only because their rollups have too few exemplars. */
-    private static final int MAX_SCANS_FOR_EXEMPLARS = 4;
-
     private RollupAnswers() {}
 
     /** Adds to {@code all} what rollups can answer exactly, and notes that in the selection. */
-    public static void add(RollupQuery query, BlockSelection selection, PartialSeries all)
-            throws InterruptedException {
-        add(query, selection, selection.indexed(), all);
-        Optional<RollupQuery> lenient = query.withAnyExemplars();
-        if (lenient.isPresent()) {
-            add(lenient.get(), selection, withoutScansForExemplars(selection.indexed()), all);
-        }
-    }
-
-    /** Leaves out a few blocks that are spread evenly over time; their scans give exemplars. */
-    private static List<IndexedBlocks> withoutScansForExemplars(List<IndexedBlocks> files) {
-        Set<BlockMeta> scanned = IndexedBlocks.spread(files, MAX_SCANS_FOR_EXEMPLARS);
-        return IndexedBlocks.only(files, block -> !scanned.contains(block));
-    }
-
-    private static void add(
+    static void add(
             RollupQuery query,
-            BlockSelection selection,
+            FileSelection selection,
             List<IndexedBlocks> files,
             PartialSeries all)
             throws InterruptedException {
@@ -86,7 +68,7 @@ public final class RollupAnswers {
     /** Notes in {@code withoutSections} the files that have less than their blocks' indexes. */
     private static void addTogether(
             RollupQuery query,
-            BlockSelection selection,
+            FileSelection selection,
             List<IndexedBlocks> files,
             PartialSeries all,
             Set<IndexedBlocks.Source> withoutSections)
@@ -115,7 +97,7 @@ public final class RollupAnswers {
             sum.close();
         }
         for (int f = 0; f < files.size(); f++) {
-            String reason = planned.get(f).isPresent() ? TOO_COARSE : BlockSelection.UNUSABLE;
+            String reason = planned.get(f).isPresent() ? TOO_COARSE : BlockChoice.UNUSABLE;
             files.get(f).blocks().forEach(block -> selection.scanned(block.meta(), reason));
         }
         for (int w = 0; w < work.size(); w++) {
@@ -123,7 +105,7 @@ public final class RollupAnswers {
                 if (sum.has(block)) {
                     selection.answered(block.meta(), "rollup");
                 } else if (outcomes.get(w).isEmpty()) {
-                    selection.scanned(block.meta(), BlockSelection.UNUSABLE);
+                    selection.scanned(block.meta(), BlockChoice.UNUSABLE);
                 }
             }
         }

@@ -1,6 +1,4 @@
-package io.tempo.querier.frontend.index;
-
-import com.google.common.collect.Sets;
+package io.tempo.querier.index;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
@@ -10,9 +8,7 @@ import io.tempo.core.index.file.IndexFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -101,23 +97,5 @@ record IndexedBlocks(
             }
         }
         return left;
-    }
-
-    /** Up to so many blocks of some files, spread evenly over time. */
-    static Set<BlockMeta> spread(List<IndexedBlocks> files, int most) {
-        List<BlockMeta> byTime =
-                files.stream()
-                        .flatMap(file -> file.blocks().stream())
-                        .map(Block::meta)
-                        .sorted(
-                                Comparator.comparingLong(BlockMeta::endNanos)
-                                        .thenComparing(BlockMeta::blockId))
-                        .toList();
-        Set<BlockMeta> chosen = Sets.newIdentityHashSet();
-        long count = Math.min(most, byTime.size());
-        for (long i = 0; i < count; i++) {
-            chosen.add(byTime.get((int) ((2 * i + 1) * byTime.size() / (2 * count))));
-        }
-        return chosen;
     }
 }

@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend.index;
+package io.tempo.querier.index;
 
 import io.tempo.core.memory.Purpose;
 import io.tempo.core.memory.QueryAccount;
@@ -20,10 +20,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.stream.IntStream;
 
 /**
- * Reads of index files for one query, side by side. The query can do without any of them, so a read
- * that fails or takes too long only has no result. For the query's thread.
+ * Reads of index files for one job, in parallel. The query can do without any of them, so a read
+ * that fails or takes too long only has no result. For one thread.
  */
-public final class IndexReads implements AutoCloseable {
+final class IndexReads implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(IndexReads.class);
     private static final Warnings WARNINGS = new Warnings(IndexReads.class);
     private static final int CONCURRENT_READS = 64;
@@ -46,12 +46,12 @@ public final class IndexReads implements AutoCloseable {
     }
 
     /**
-     * The reads of a query.
+     * The reads of a job.
      *
-     * @param maxHeadBytes for the heads of the files that the query keeps open
+     * @param maxHeadBytes for the heads of the files that the job keeps open
      * @param check throws if the query is over
      */
-    public IndexReads(QueryAccount account, long maxHeadBytes, Runnable check) {
+    IndexReads(QueryAccount account, long maxHeadBytes, Runnable check) {
         this.account = account;
         this.heads = account.reserve(Purpose.RESULT);
         this.maxHeadBytes = maxHeadBytes;
@@ -62,7 +62,7 @@ public final class IndexReads implements AutoCloseable {
         return account;
     }
 
-    /** Counts the heads that a selection holds; false if one query may not hold so much. */
+    /** Counts the heads that a selection holds; false if one job may not hold so much. */
     boolean holdHeads(long bytes) {
         if (bytes > headBytes && bytes <= maxHeadBytes) {
             headBytes = bytes;

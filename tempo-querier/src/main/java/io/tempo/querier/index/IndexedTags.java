@@ -1,0 +1,70 @@
+package io.tempo.querier.index;
+
+import io.tempo.core.index.search.IndexSearch;
+import io.tempo.core.search.TagNames;
+import io.tempo.core.search.TagValues;
+import io.tempo.querier.index.FileSelection.Narrowing;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TagNamesTask;
+import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.job.Task;
+
+import java.util.BitSet;
+
+/**
+ * Takes tag names and values from summaries. A summary answers for the row groups that lie wholly
+ * in the window. Of the others, only those need a scan that have something which was not found yet.
+ */
+final class IndexedTags {
+
+    private static final String SUMMARY = "summary";
+
+    private IndexedTags() {}
+
+    /** Returns the tags that indexes have, and takes those row groups out of the selection. */
+    static Answer collect(FileSelection selection, Task.OfTables<?> task)
+            throws InterruptedException {
+        selection.exclude(task.condition());
+        if (task instanceof TagNamesTask ofNames) {
+            TagNames names = ofNames.collector();
+            collect(selection, ofNames.filter(), (search, some) -> search.collect(some, names));
+            selection.noteLostTags(IndexSearch::withLostNames);
+            return new Answer.Names(names.names());
+        }
+        TagValuesTask ofValues = (TagValuesTask) task;
+        TagValues values = ofValues.collector();
+        collect(selection, ofValues.filter(), (search, some) -> search.collect(some, values));
+        selection.noteLostTags((search, some) -> search.withLostValues(some, values));
+        return new Answer.Values(values.values());
+    }
+
+    private static void collect(FileSelection selection, SpanFilter filter, Narrowing collected)
+            throws InterruptedException {
+        // A summary does not know which spans have which values.
+        if (filter == SpanFilter.ALL) {
+            selection.narrow(
+                    SUMMARY,
+                    (search, rowGroups) -> {
+                        BitSet within = search.withTagsWithin(rowGroups, selection.window());
+                        BitSet left = (BitSet) rowGroups.clone();
+                        left.andNot(collected.apply(search, within));
+                        return left;
+                    });
+        }
+    }
+
+    /** Takes the row groups out of the selection that have only known tags. */
+    static void excludeKnown(FileSelection selection, Task.OfTables<?> task, Answer known)
+            throws InterruptedException {
+        if (task instanceof TagNamesTask ofNames) {
+            TagNames names = ofNames.collector();
+            names.addAll(((Answer.Names) known).names());
+            selection.narrow(null, (search, some) -> search.withOtherThan(some, names));
+        } else {
+            TagValues values = ((TagValuesTask) task).collector();
+            values.addAll(((Answer.Values) known).values());
+            selection.narrow(null, (search, some) -> search.withOtherThan(some, values));
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package io.tempo.querier.remote;
+
+import io.tempo.core.index.search.Condition;
+import io.tempo.core.jobs.ConditionMessage;
+import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.SearchWords;
+import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.engine.TextComparison;
+import io.tempo.querier.job.Positions;
+
+import java.util.List;
+
+/** The conditions of index jobs as messages. */
+final class ConditionCodec {
+
+    private ConditionCodec() {}
+
+    static ConditionMessage encode(Condition condition) {
+        ConditionMessage.Builder message = ConditionMessage.newBuilder();
+        return (switch (condition) {
+                    case Condition.AllOf all -> message.setAllOf(encode(all.operands()));
+                    case Condition.AnyOf any -> message.setAnyOf(encode(any.operands()));
+                    case Condition.Exists exists -> message.setExists(exists.field());
+                    case Condition.Comparison one ->
+                            message.setComparison(
+                                    ConditionMessage.Comparison.newBuilder()
+                                            .setField(one.field())
+                                            .setOperator(one.operator().name())
+                                            .setLiteral(encode(one.literal())));
+                    case Condition.HasWords has -> message.setWords(has.words().source());
+                    case Condition.HasValueHash has -> message.setValueHash(encode(has.value()));
+                    case Condition.HasThreshold _ -> message.setThreshold(true);
+                    case Condition.HasTrace has -> message.setTrace(JobCodec.bytes(has.id()));
+                })
+                .build();
+    }
+
+    private static ConditionMessage.Operands.Builder encode(List<Condition> operands) {
+        return ConditionMessage.Operands.newBuilder()
+                .addAllOperands(operands.stream().map(ConditionCodec::encode).toList());
+    }
+
+    /** Indexes compare all numbers as floats. */
+    private static ConditionMessage.Literal.Builder encode(Static value) {
+        ConditionMessage.Literal.Builder literal = ConditionMessage.Literal.newBuilder();
+        return switch (value) {
+            case Static.StringValue(String text) -> literal.setText(text);
+            case Static.BooleanValue(boolean truth) -> literal.setTruth(truth);
+            default -> literal.setNumber(value.number());
+        };
+    }
+
+    /**
+     * Decodes a condition. What only a later release knows excludes nothing.
+     *
+     * @throws IllegalArgumentException if the message is malformed
+     */
+    static Condition decode(ConditionMessage message) {
+        return switch (message.getKindCase()) {
+            case ALL_OF -> new Condition.AllOf(decode(message.getAllOf()));
+            case ANY_OF -> new Condition.AnyOf(decode(message.getAnyOf()));
+            case EXISTS -> new Condition.Exists(message.getExists());
+            case COMPARISON -> decode(message.getComparison());
+            case WORDS -> new Condition.HasWords(SearchWords.of(message.getWords()));
+            case VALUE_HASH -> new Condition.HasValueHash(decode(message.getValueHash()));
+            case THRESHOLD -> new Condition.HasThreshold();
+            case TRACE -> new Condition.HasTrace(Positions.id(message.getTrace()));
+            case KIND_NOT_SET -> Condition.ALWAYS;
+        };
+    }
+
+    private static List<Condition> decode(ConditionMessage.Operands message) {
+        return message.getOperandsList().stream().map(ConditionCodec::decode).toList();
+    }
+
+    private static Condition decode(ConditionMessage.Comparison message) {
+        Operator operator = Operator.valueOf(message.getOperator());
+        Static literal = decode(message.getLiteral());
+        TextComparison text =
+                literal instanceof Static.StringValue string
+                        ? new TextComparison(operator, string)
+                        : null;
+        return new Condition.Comparison(message.getField(), operator, literal, text);
+    }
+
+    private static Static decode(ConditionMessage.Literal message) {
+        return switch (message.getValueCase()) {
+            case TEXT -> new Static.StringValue(message.getText());
+            case TRUTH -> new Static.BooleanValue(message.getTruth());
+            case NUMBER -> new Static.FloatValue(message.getNumber());
+            case VALUE_NOT_SET ->
+                    throw new IllegalArgumentException("a condition has a literal without a value");
+        };
+    }
+}
