@@ -4,6 +4,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 
 import java.time.LocalDate;
+import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 
@@ -22,6 +23,11 @@ public record BlockJob(
         List<BlockMeta> inputs,
         UUID output,
         Operation operation) {
+
+    /**
+     * Keeps a job at about 20 MB. At a million spans per second these are two days on each side.
+     */
+    static final int MAX_OTHERS = 20_000;
 
     /** The work that a job does on its inputs. */
     public sealed interface Operation {}
@@ -60,11 +66,23 @@ public record BlockJob(
      */
     public record Search(TraceChoice traces, List<BlockMeta> others) implements Operation {}
 
-    /** All blocks but the inputs: only the worker sees how far the fragments of a trace lead. */
+    /**
+     * The blocks besides the inputs, since only the worker sees how far the fragments of a trace
+     * lead. Of more than {@link #MAX_OTHERS}, those that are nearest in time.
+     */
     public static List<BlockMeta> others(List<BlockMeta> inputs, List<BlockMeta> all) {
         List<UUID> own = inputs.stream().map(BlockMeta::blockId).toList();
+        long start = inputs.stream().mapToLong(BlockMeta::startNanos).min().orElseThrow();
+        long end = inputs.stream().mapToLong(BlockMeta::endNanos).max().orElseThrow();
         return all.stream()
                 .filter(other -> !own.contains(other.blockId()))
+                .sorted(
+                        Comparator.comparingDouble(
+                                other ->
+                                        Math.max(
+                                                (double) other.startNanos() - end,
+                                                (double) start - other.endNanos())))
+                .limit(MAX_OTHERS)
                 .map(other -> other.withReplaces(List.of()))
                 .toList();
     }
