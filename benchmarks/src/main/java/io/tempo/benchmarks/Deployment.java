@@ -2,6 +2,7 @@ package io.tempo.benchmarks;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,11 @@ interface Deployment extends AutoCloseable {
 
     /** Restarts the processes that run queries, which empties their caches. */
     void restartQueryPath() throws IOException, InterruptedException;
+
+    /** Restarts the process that takes queries, which empties its cache of results. */
+    default void restartFrontend() throws IOException, InterruptedException {
+        restartQueryPath();
+    }
 
     @Override
     void close();
@@ -56,19 +62,24 @@ interface Deployment extends AutoCloseable {
             Path folder,
             SlowBucket bucket,
             ClusterOptions options,
-            long retentionHours)
+            long retentionHours,
+            int queriers)
             throws IOException, InterruptedException {
-        LocalCluster cluster =
-                new LocalCluster(
-                        ServerSetup.absolute(command),
-                        folder,
-                        options,
+        List<String> targets =
+                new ArrayList<>(
                         List.of(
                                 "query-frontend",
                                 "querier",
                                 "backend-scheduler",
                                 "backend-worker",
-                                "live-store"),
+                                "live-store"));
+        targets.addAll(LocalCluster.MORE_QUERIERS.subList(0, queriers - 1));
+        LocalCluster cluster =
+                new LocalCluster(
+                        ServerSetup.absolute(command),
+                        folder,
+                        options,
+                        targets,
                         Map.of("tenants", true, "poll", "1h", "retention", retentionHours + "h"));
         try {
             cluster.start("127.0.0.1:" + bucket.port());
@@ -129,7 +140,7 @@ interface Deployment extends AutoCloseable {
         @Override
         public Map<String, Process> processes() {
             Map<String, Process> components = cluster.processes();
-            components.keySet().retainAll(LocalCluster.TARGETS);
+            components.remove(LocalCluster.BROKER);
             return components;
         }
 
@@ -145,7 +156,19 @@ interface Deployment extends AutoCloseable {
 
         @Override
         public void restartQueryPath() throws IOException, InterruptedException {
-            cluster.restart(List.of(frontend(), "querier"));
+            cluster.restart(
+                    processes().keySet().stream().filter(name -> name.startsWith("quer")).toList());
+        }
+
+        /** The frontend is ready as soon as one querier has connected, so wait for the others. */
+        @Override
+        public void restartFrontend() throws IOException, InterruptedException {
+            cluster.restart(List.of(frontend()));
+            for (String name : processes().keySet()) {
+                if (name.startsWith("querier")) {
+                    cluster.awaitReady(name);
+                }
+            }
         }
 
         @Override

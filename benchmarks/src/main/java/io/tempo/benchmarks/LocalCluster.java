@@ -36,7 +36,11 @@ final class LocalCluster implements AutoCloseable {
                     "metrics-generator",
                     "distributor");
 
-    private static final String BROKER = "kafka";
+    /** The names of further queriers, whose ports follow those of the targets. */
+    static final List<String> MORE_QUERIERS = List.of("querier-2", "querier-3");
+
+    static final int MAX_QUERIERS = 1 + MORE_QUERIERS.size();
+    static final String BROKER = "kafka";
     private static final Duration START = Duration.ofMinutes(30);
 
     // Distances from the first port; a component adds its number to the first two.
@@ -119,7 +123,7 @@ final class LocalCluster implements AutoCloseable {
         while (!isOpen(port + KAFKA)) {
             pause(BROKER, deadline);
         }
-        start(targets, deadline);
+        start(targets);
     }
 
     /** Kills some components, starts them again, and returns when they are ready. */
@@ -131,24 +135,34 @@ final class LocalCluster implements AutoCloseable {
             process.destroyForcibly().waitFor();
             jvm.onExit().join();
         }
-        start(some, Instant.now().plus(START));
+        start(some);
     }
 
-    private void start(List<String> some, Instant deadline)
-            throws IOException, InterruptedException {
+    private void start(List<String> some) throws IOException, InterruptedException {
         for (String target : some) {
             List<String> command = new ArrayList<>(server);
-            command.add("-target=" + target);
+            command.add("-target=" + (MORE_QUERIERS.contains(target) ? "querier" : target));
             command.add("-config.file=" + configure(target, "component.yaml"));
             launch(target, command);
         }
         for (String target : some) {
-            try (ServerApi api = api(target)) {
-                while (!isReady(api)) {
-                    pause(target, deadline);
-                }
+            awaitReady(target);
+        }
+    }
+
+    /** Returns when a component is ready. */
+    void awaitReady(String target) throws IOException, InterruptedException {
+        Instant deadline = Instant.now().plus(START);
+        try (ServerApi api = api(target)) {
+            while (!isReady(api)) {
+                pause(target, deadline);
             }
         }
+    }
+
+    private int portOf(String name) {
+        int more = MORE_QUERIERS.indexOf(name);
+        return port + (more < 0 ? TARGETS.indexOf(name) : TARGETS.size() + more);
     }
 
     private static boolean isReady(ServerApi api) throws InterruptedException {
@@ -182,7 +196,7 @@ final class LocalCluster implements AutoCloseable {
     /** Fills in a resource, and writes it into the folder of a process. */
     private Path configure(String name, String resource) throws IOException {
         Path folder = Files.createDirectories(directory.resolve(name)).toAbsolutePath();
-        int own = port + TARGETS.indexOf(name);
+        int own = portOf(name);
         Map<String, Object> values = new HashMap<>(settings);
         values.putAll(
                 Map.ofEntries(
@@ -259,7 +273,7 @@ final class LocalCluster implements AutoCloseable {
 
     /** A component's HTTP address. */
     URI address(String target) {
-        return URI.create("http://127.0.0.1:" + (port + TARGETS.indexOf(target)));
+        return URI.create("http://127.0.0.1:" + portOf(target));
     }
 
     /** A new client of a component. */

@@ -71,6 +71,23 @@ final class RetentionBenchmark implements Callable<Integer> {
     @Option(names = "--components", description = "microservices mode, with a Kafka broker")
     private boolean components;
 
+    @Option(names = "--queriers", description = "1 to 3, with --components")
+    private int queriers = 1;
+
+    @Option(
+            names = "--expired",
+            description =
+                    "hours of the oldest blocks that retention removes first; then use --only"
+                            + " 1,2,3,4")
+    private int expiredHours;
+
+    @Option(
+            names = "--repeat",
+            description =
+                    "send each query again, with the caches of the queriers but a new"
+                            + " query-frontend")
+    private boolean repeats;
+
     @Option(
             names = "--baseline",
             description = "another tempo.jar, which runs in place of the command's for a ratio")
@@ -97,6 +114,11 @@ final class RetentionBenchmark implements Callable<Integer> {
         if (blocks < 2 || days < 1 || originalCount < 1 || spans < 1) {
             throw new IOException(
                     "--blocks must be at least 2, and --days, --originals and --spans at least 1");
+        }
+        if (queriers < 1
+                || queriers > LocalCluster.MAX_QUERIERS
+                || ((queriers > 1 || repeats) && !components)) {
+            throw new IOException("--queriers must be 1 to 3; it and --repeat need --components");
         }
         if (baseline != null && command.stream().noneMatch(word -> word.endsWith(".jar"))) {
             throw new IOException("--baseline replaces the .jar in the command, which has none");
@@ -180,13 +202,14 @@ final class RetentionBenchmark implements Callable<Integer> {
             BucketFiles.forgetSchedulers(written);
             data.clones().writeTenantIndex(RetentionData.HISTORY, written);
             // As in a running system, the oldest blocks are about to expire.
-            long hours = 2 + (Instant.now().getEpochSecond() - data.period().startSeconds()) / 3600;
+            long age = (Instant.now().getEpochSecond() - data.period().startSeconds()) / 3600;
+            long hours = expiredHours > 0 ? age - expiredHours : age + 2;
             long began = System.nanoTime();
             try (SlowBucket bucket = new SlowBucket(written, data.clones(), cluster.bucketPort());
                     Deployment deployment =
                             components
                                     ? Deployment.microservices(
-                                            program, state, bucket, cluster, hours)
+                                            program, state, bucket, cluster, hours, queriers)
                                     : Deployment.monolithic(
                                             program, state, bucket, cluster, hours)) {
                 awaitIdle(deployment, bucket, BACKEND_IDLE);
@@ -208,6 +231,11 @@ final class RetentionBenchmark implements Callable<Integer> {
                                 query,
                                 deployment,
                                 bucket);
+                        if (repeats) {
+                            deployment.restartFrontend();
+                            bucket.awaitQuiet(STARTED);
+                            measure("%2d again".formatted(number), query, deployment, bucket);
+                        }
                         isFirst = false;
                     }
                 }
@@ -253,7 +281,12 @@ final class RetentionBenchmark implements Callable<Integer> {
             String problem = "";
             try {
                 query.check()
-                        .accept(api.query(query.tenant(), query.uri(data.period().endSeconds())));
+                        .accept(
+                                api.query(
+                                        query.tenant(),
+                                        query.uri(data.period().endSeconds()),
+                                        ServerApi.TIMEOUT,
+                                        query.mayBePartial()));
             } catch (IOException | MarketQuestions.WrongAnswerException e) {
                 problem = "FAILED: " + String.valueOf(e.getMessage()).replace('\n', ' ');
             }
@@ -275,7 +308,8 @@ final class RetentionBenchmark implements Callable<Integer> {
             System.out.printf(
                     "%-40s %s  %s%n", name, cost.row(deployment, deployment.frontend()), note);
             for (String target : cost.byProcess().keySet()) {
-                if (!target.equals(deployment.frontend()) && (all || target.equals("querier"))) {
+                if (!target.equals(deployment.frontend())
+                        && (all || target.startsWith("querier"))) {
                     System.out.printf("%-40s %s%n", "", cost.row(deployment, target));
                 }
             }

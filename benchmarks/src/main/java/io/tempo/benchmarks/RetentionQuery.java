@@ -17,10 +17,16 @@ import java.util.function.Consumer;
  *
  * @param path with a {@code ?} and all parameters but the time range
  * @param seconds the length of the time range, which ends with the data
+ * @param mayBePartial whether it has a limit on its scans, which it may reach
  * @param check throws {@link MarketQuestions.WrongAnswerException} if a response is wrong
  */
 record RetentionQuery(
-        String name, String tenant, String path, long seconds, Consumer<JsonNode> check) {
+        String name,
+        String tenant,
+        String path,
+        long seconds,
+        boolean mayBePartial,
+        Consumer<JsonNode> check) {
 
     /** The web UI's step for ranges of over four days. Grafana leaves the step to the server. */
     private static final String UI_STEP = "step=2h&";
@@ -42,7 +48,12 @@ record RetentionQuery(
                 (name, path, check) ->
                         all.add(
                                 new RetentionQuery(
-                                        name, RetentionData.HISTORY, path, period, check));
+                                        name,
+                                        RetentionData.HISTORY,
+                                        path,
+                                        period,
+                                        path.contains("scan_traces"),
+                                        check));
         addLookups(history);
         addCharts(history, data);
         addPages(history, data);
@@ -55,8 +66,10 @@ record RetentionQuery(
                                             tenant,
                                             path,
                                             RECENT_SECONDS,
+                                            false,
                                             check)));
         }
+        addLimited(history);
         return all;
     }
 
@@ -127,6 +140,36 @@ record RetentionQuery(
         queries.add("UI: incidents", "/api/incidents?", hasField("stepMs"));
         queries.add("UI: changes", "/api/changes?", hasField("current"));
         queries.add("UI: map", "/api/map?", has("/nodes", "checkout"));
+    }
+
+    /** The requests of the web UI that no index answers, and those with which it starts. */
+    private static void addLimited(Adder queries) {
+        String limit = " with (scan_traces=20000000%s)";
+        queries.add(
+                "UI: list without a match",
+                search("{ kind = server && kind = client }" + limit.formatted("")) + "page=first&",
+                hasField("nextPage"));
+        queries.add(
+                "UI: longest traces",
+                search("{ }" + limit.formatted(", order=\"duration\"")),
+                hasAtLeast("/traces", 20));
+        queries.add(
+                "UI: compare",
+                "/api/metrics/query?"
+                        + query("{ } | compare({ status = error })" + limit.formatted("")),
+                has("/series", OUTAGE_SERVICE));
+        queries.add(
+                "UI: settings",
+                "/settings?",
+                response -> require(!response.isEmpty(), "the response is empty"));
+        queries.add(
+                "UI: settled time",
+                "/api/settled?",
+                response -> require(!response.isEmpty(), "the response is empty"));
+        queries.add(
+                "UI: sampling",
+                "/api/sampling?",
+                response -> require(response.isObject(), "the response is no object"));
     }
 
     private static void addRecent(Adder queries) {

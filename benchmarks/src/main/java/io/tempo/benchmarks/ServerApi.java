@@ -146,12 +146,18 @@ final class ServerApi implements AutoCloseable {
     /** Likewise, with a time limit. */
     JsonNode query(String tenant, String uri, Duration patience)
             throws IOException, InterruptedException {
+        return query(tenant, uri, patience, false);
+    }
+
+    /** Likewise; a partial response is accepted if {@code mayBePartial}. */
+    JsonNode query(String tenant, String uri, Duration patience, boolean mayBePartial)
+            throws IOException, InterruptedException {
         HttpResponse<byte[]> response = send(within(patience, get(tenant, uri, JSON)));
         if (response.statusCode() != 200) {
             throw failure(response, uri + " of " + tenant);
         }
         Optional<String> partial = response.headers().firstValue("x-tempo-partial");
-        if (partial.isPresent()) {
+        if (partial.isPresent() && !mayBePartial) {
             throw new IOException("partial answer for " + uri + ": " + partial.get());
         }
         return Json.MAPPER.readTree(response.body());

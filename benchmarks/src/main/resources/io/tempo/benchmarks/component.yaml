@@ -44,7 +44,7 @@ query_frontend:
   search: {max_duration: 0s}
   metrics: {max_duration: 0s}
 querier:
-  frontend_worker: {frontend_address: "127.0.0.1:<frontend>"}
+  frontend_worker: {frontend_address: "127.0.0.1:<frontend>", id: <name>}
 backend_scheduler:
   local_work_path: "<folder>"
 backend_worker:
