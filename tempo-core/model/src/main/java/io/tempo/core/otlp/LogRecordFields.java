@@ -37,6 +37,15 @@ final class LogRecordFields {
     private static final Set<ByteString> MAPS =
             Set.of(ByteString.copyFromUtf8("err"), ByteString.copyFromUtf8("error"));
 
+    /** The names of OTLP's severity numbers, from 0 on. */
+    static final List<String> SEVERITY_NAMES =
+            Stream.concat(
+                            Stream.of("UNSPECIFIED"),
+                            Stream.of("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL")
+                                    .flatMap(l -> Stream.of(l, l + 2, l + 3, l + 4)))
+                    .map(name -> "SEVERITY_NUMBER_" + name)
+                    .toList();
+
     /** For appenders that send only the name of a level. */
     private static final Map<String, Integer> SEVERITIES =
             Map.of(

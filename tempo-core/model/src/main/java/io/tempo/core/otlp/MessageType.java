@@ -114,10 +114,10 @@ final class MessageType {
                     .repeated(1, "resource_spans", RESOURCE_SPANS)
                     .alias("batches", 1);
 
-    /** The severity is not read, so its number counts as an unknown field. */
     static final MessageType LOG_RECORD =
             new MessageType("LogRecord")
                     .scalar(1, "time_unix_nano", Kind.FIXED64)
+                    .scalar(2, "severity_number", Kind.SEVERITY)
                     .scalar(3, "severity_text", Kind.TEXT)
                     .message(5, "body", ANY_VALUE)
                     .repeated(6, "attributes", KEY_VALUE)
@@ -228,6 +228,7 @@ final class MessageType {
         INT64(MessageType.VARINT),
         SPAN_KIND(MessageType.VARINT),
         STATUS_CODE(MessageType.VARINT),
+        SEVERITY(MessageType.VARINT),
         DOUBLE(MessageType.FIXED64),
         /** Unsigned. */
         FIXED64(MessageType.FIXED64),

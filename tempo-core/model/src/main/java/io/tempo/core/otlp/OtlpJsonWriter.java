@@ -81,7 +81,7 @@ public final class OtlpJsonWriter {
             case SPAN_ID -> id(at, 8);
             case BASE64 -> out.writeBinary(Arrays.copyOfRange(bytes, at.start(), at.end()));
             case BOOL -> out.writeBoolean(at.number() != 0);
-            case INT32, SPAN_KIND, STATUS_CODE -> out.writeNumber((int) at.number());
+            case INT32, SPAN_KIND, STATUS_CODE, SEVERITY -> out.writeNumber((int) at.number());
             case UINT32 -> out.writeNumber(at.number());
             case INT64 -> out.writeString(Long.toString(at.number()));
             case DOUBLE -> out.writeNumber(Double.longBitsToDouble(at.fixed64()));

@@ -104,6 +104,27 @@ class OtlpLogsProperties {
         assertThat(event.getAttributesList().getLast().getValue().getIntValue()).isEqualTo(13);
     }
 
+    @Example
+    void theSeverityNumberIsReadInJson() throws Exception {
+        for (String debug : List.of("5", "\"8\"", "\"SEVERITY_NUMBER_TRACE2\"")) {
+            assertThat(withSeverity(debug).dropped())
+                    .as(debug)
+                    .containsOnlyKeys(OtlpLogs.Drop.LOW_SEVERITY);
+        }
+        for (String warning : List.of("14", "\"SEVERITY_NUMBER_WARN2\"")) {
+            TracesData spans = TracesData.parseFrom(withSeverity(warning).spans());
+            Span.Event event = spans.getResourceSpans(0).getScopeSpans(0).getSpans(0).getEvents(0);
+            assertThat(event.getAttributesList().getLast().getValue().getIntValue()).isEqualTo(14);
+        }
+    }
+
+    private static OtlpLogs.Converted withSeverity(String number) throws OtlpException {
+        byte[] body =
+                JSON.replace("\"flags\": 1", "\"severityNumber\": " + number)
+                        .getBytes(StandardCharsets.UTF_8);
+        return OtlpLogs.ofJson(body, body.length, NOW);
+    }
+
     private static List<List<Object>> describe(TracesData traces) {
         List<List<Object>> spans = new ArrayList<>();
         for (ResourceSpans resource : traces.getResourceSpansList()) {
