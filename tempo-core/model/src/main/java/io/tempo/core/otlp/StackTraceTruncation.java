@@ -16,14 +16,14 @@ final class StackTraceTruncation {
 
     private static final Set<String> KEYS = Set.of("exception.stacktrace", "error.stack");
 
-    /**
-     * Frames are indented or numbered. So are the headings of suppressed, inner and grouped
-     * exceptions.
-     */
-    private static final Pattern HEADING =
+    /** The line that names an exception. Those of inner and grouped exceptions are indented. */
+    private static final Pattern EXCEPTION =
             Pattern.compile(
-                    "[^\\s#]|[\\s|]*+(Caused"
-                        + " by|Suppressed|--->|\\[cause]|[\\w.$]{1,200}(Error|Exception)(:|\\s*$))");
+                    "[\\s|]*+(Caused by|Suppressed|--->|\\[cause]"
+                            + "|[\\w.$]{1,200}(Error|Exception)(:|\\s*$))");
+
+    /** Frames are indented or numbered, so such a line is another heading or part of a message. */
+    private static final Pattern UNINDENTED = Pattern.compile("[^\\s#]");
 
     private static final String GAP = "\t...\n";
 
@@ -99,11 +99,23 @@ final class StackTraceTruncation {
         return kept;
     }
 
+    /**
+     * Only the first line and the names of exceptions have the distance 0, so that a message of
+     * many lines cannot displace them.
+     */
     private static int[] distancesFromHeadings(String[] lines) {
         int[] distances = new int[lines.length];
         for (int i = 0; i < lines.length; i++) {
-            distances[i] =
-                    i == 0 || HEADING.matcher(lines[i]).lookingAt() ? 0 : distances[i - 1] + 1;
+            boolean isText = UNINDENTED.matcher(lines[i]).lookingAt();
+            if (i == 0 || EXCEPTION.matcher(lines[i]).lookingAt()) {
+                distances[i] = 0;
+            } else if (isText != UNINDENTED.matcher(lines[i - 1]).lookingAt()) {
+                // The first line of a text may be a heading, and the innermost frame follows the
+                // last.
+                distances[i] = isText ? 1 : Math.min(2, distances[i - 1] + 1);
+            } else {
+                distances[i] = distances[i - 1] + 1;
+            }
         }
         for (int i = lines.length - 2; i >= 0; i--) {
             distances[i] = Math.min(distances[i], distances[i + 1] + 1);

@@ -53,6 +53,28 @@ class StackTraceTruncationProperties {
     }
 
     @Example
+    void aRootCauseWithAMessageOfManyLinesStays() throws Exception {
+        String filters =
+                "\tat org.example.web.FilterChain.doFilter(FilterChain.java:164)\n".repeat(80);
+        String root = "Caused by: org.h2.JdbcSQLSyntaxErrorException: no column X in\n";
+        String statement = "LEFT JOIN order_lines ON order_lines.order_id = orders.id\n".repeat(40);
+        String frame = "\tat org.h2.Parser.parse(Parser.java:7)\n";
+        String layer = "  File \"/lib/web.py\", line 10, in step\n    return self.next(scope)\n";
+        String invalid = "pydantic.ValidationError: 90 validation errors for Order\n";
+        String fields = "lines.0.quantity.of_the_product\n  Field required\n".repeat(90);
+
+        assertThat(stored("ServletException: failed\n" + filters + root + statement + frame))
+                .contains(root, frame);
+        assertThat(
+                        stored(
+                                "Traceback (most recent call last):\n"
+                                        + layer.repeat(60)
+                                        + invalid
+                                        + fields.repeat(2)))
+                .contains(invalid);
+    }
+
+    @Example
     void pythonKeepsItsEnd() throws Exception {
         String layer =
                 """
