@@ -115,6 +115,21 @@ class ServiceGraphsTest {
                         "{client=\"user\",connection_type=\"virtual_node\",server=\"shop\"}");
     }
 
+    @Test
+    void unusedFlagsOfAnOtlpSenderDoNotMarkASharedId() {
+        ProcessorRun run = run("");
+        run.send(
+                new SentSpans()
+                        .service("gate")
+                        .span(SPAN_KIND_CLIENT, 2, 1, "get", 1)
+                        .service("shop")
+                        .span(SPAN_KIND_SERVER, 3, 2, "get", 1, span -> span.setFlags(-1)));
+        run.later(10);
+
+        assertThat(run.series(REQUESTS).keySet())
+                .containsExactly("{client=\"gate\",server=\"shop\"}");
+    }
+
     private static Span.Builder shared(Span.Builder span) {
         return span.setFlags(SpanFields.SHARED_ID_FLAG);
     }

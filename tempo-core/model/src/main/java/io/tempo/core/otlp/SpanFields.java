@@ -31,7 +31,8 @@ public final class SpanFields {
 
     /**
      * A bit of a span's flags that OTLP leaves unused. The Zipkin receiver sets it on a server span
-     * that has the id of its client span. Flags are not stored.
+     * that has the id of its client span. It counts only as the sole flag, since OTLP senders may
+     * leave anything in the unused bits. Flags are not stored.
      */
     public static final int SHARED_ID_FLAG = 1 << 30;
 
@@ -200,7 +201,7 @@ public final class SpanFields {
                 case MessageType.START_GROUP -> pos = WireCursor.groupEnd(b, pos);
                 default -> {
                     if (tag >>> 3 == FLAGS_FIELD) {
-                        hasSharedId = (LittleEndian.getInt(b, pos) & SHARED_ID_FLAG) != 0;
+                        hasSharedId = LittleEndian.getInt(b, pos) == SHARED_ID_FLAG;
                     }
                     pos += 4;
                 }
