@@ -54,19 +54,21 @@ public final class TraceLookup {
         boolean isFirst = query.begin().equals(TraceCombiner.BEGINNING);
         boolean isPaged =
                 query.maxBytes() == 0 || query.maxBytes() > (isFirst ? wholeBytes : wholeBytes / 2);
-        long pageBytes = isPaged ? Math.max(1, wholeBytes / 2) : query.maxBytes();
+        // Only memory limits the log records, so that they never cost a span.
+        long pageBytes = Math.max(1, isFirst && !isPaged ? wholeBytes : wholeBytes / 2);
         LongConsumer hold =
                 bytes -> {
                     if (isFirst) {
                         session.hold(Answer.Spans.memoryBytes(Math.min(bytes, pageBytes)));
                     }
                 };
-        TraceCombiner spans = new TraceCombiner(pageBytes, query.begin());
-        boolean isFiltered = read(session, query, pageBytes, filter, spans, hold);
+        TraceCombiner spans = new TraceCombiner(pageBytes, query.maxBytes(), query.begin());
+        long expectedBytes = isPaged ? pageBytes : query.maxBytes();
+        boolean isFiltered = read(session, query, expectedBytes, filter, spans, hold);
         Optional<TraceQuery> rest = Optional.empty();
-        if (spans.partial() && isPaged && (query.maxBytes() == 0 || spans.bytes() < query.maxBytes())) {
+        if (spans.partial() && isPaged && (query.maxBytes() == 0 || spans.spanBytes() < query.maxBytes())) {
             hold.accept(pageBytes);
-            rest = spans.end().map(next -> query.from(next, spans.bytes()));
+            rest = spans.end().map(next -> query.from(next, spans.spanBytes()));
         }
         return new TraceAnswer(
                 spans.result(),
@@ -150,7 +152,7 @@ public final class TraceLookup {
     /**
      * Reads a trace, the oldest spans first, until it is whole or the combiner is full.
      *
-     * @param maxBytes the limit of the combiner
+     * @param maxBytes what fills the combiner, unless the trace has log records
      * @param filter which of its spans are wanted; the others do not count
      * @param hold told how large it is by now; may refuse
      * @return whether the trace has spans that were not wanted

@@ -9,7 +9,8 @@ import io.tempo.core.otlp.TraceCombiner;
  *
  * @param startNanos only blocks that end at or after this are looked into; recent data always is
  * @param endNanos only blocks that start at or before this are looked into
- * @param maxBytes how large the trace may become; beyond it is cut. 0: no limit
+ * @param maxBytes how large the trace may become without its log records; beyond it is cut. 0: no
+ *     limit
  * @param begin older spans were in earlier pages; {@link TraceCombiner#BEGINNING} for the first
  */
 public record TraceQuery(

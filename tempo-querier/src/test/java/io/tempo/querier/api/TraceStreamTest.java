@@ -221,6 +221,30 @@ final class TraceStreamTest {
                         "tempo.logged_exception 1");
     }
 
+    @Test
+    void logRecordsDoNotCountTowardsTheTenantsLimit() throws Exception {
+        maxBytesPerTrace = 2_000;
+        TestSpans spans = new TestSpans();
+        spans.begin(77, 1, 0).name("import").time(1_000, 9_000).end();
+        spans.begin(77, 2, 1).name("commit").time(9_000, 10).end();
+        TestSpans records = new TestSpans();
+        // More than one job returns at a time.
+        for (int row = 0; row < 300; row++) {
+            records.begin(77, 10 + row, 1)
+                    .name(LoggedExceptions.SPAN_NAME)
+                    .status(LoggedExceptions.STATUS, "")
+                    .time(2_000 + row, 0)
+                    .event(0, "exception", Map.of("exception.message", "x".repeat(1_000)))
+                    .end();
+        }
+        kit.store(new UUID(7, 1), spans.columns());
+        kit.store(new UUID(7, 2), records.columns());
+
+        assertThat(shown("")).containsExactly("commit 0", "import 300");
+        assertThat(shown("q=" + encoded("{ name = `commit` }"))).containsExactly("commit 0");
+        assertThat(json("/api/v2/traces/4d")).doesNotContain("max_bytes_per_trace");
+    }
+
     private static String encoded(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }

@@ -113,7 +113,7 @@ public final class LogRecordEvents {
                 .flatMap(scope -> scope.getSpansList().stream());
     }
 
-    private static boolean isRecord(Span span) {
+    static boolean isRecord(Span span) {
         return span.getStatus().getCodeValue() == LoggedExceptions.STATUS
                 && span.getNameBytes().equals(NAME);
     }

@@ -41,12 +41,14 @@ public final class TraceCombiner {
     public static final Span BEGINNING = Span.getDefaultInstance();
 
     private final long maxBytes;
+    private final long maxSpanBytes;
     private final Span begin;
     private final Map<SpanKey, Span> seen = new HashMap<>();
     private boolean hasSpanParts;
     private List<ResourceSpans.Builder> resources = new ArrayList<>();
     private int parts;
     private long size;
+    private long recordBytes;
 
     /** The first span that was cut off; null as long as none was. */
     private Span end;
@@ -65,6 +67,16 @@ public final class TraceCombiner {
      * @param begin the {@link #end} of what came before; {@link #BEGINNING} if that is nothing
      */
     public TraceCombiner(long maxBytes, Span begin) {
+        this(maxBytes, 0, begin);
+    }
+
+    /**
+     * As {@link #TraceCombiner(long, Span)}, with a second limit that log records do not use up.
+     *
+     * @param maxSpanBytes how large the trace may become without its log records; 0 for no limit
+     */
+    public TraceCombiner(long maxBytes, long maxSpanBytes, Span begin) {
+        this.maxSpanBytes = maxSpanBytes > 0 ? maxSpanBytes : Long.MAX_VALUE;
         this.maxBytes = maxBytes > 0 ? maxBytes : Long.MAX_VALUE;
         this.begin = begin;
     }
@@ -88,11 +100,11 @@ public final class TraceCombiner {
                 resources.add(kept);
                 size += resource.getResource().getSerializedSize();
             }
-            if (size / 2 > maxBytes) {
+            if (size / 2 > maxBytes || spanBytes() / 2 > maxSpanBytes) {
                 cut();
             }
         }
-        if (size > maxBytes) {
+        if (size > maxBytes || spanBytes() > maxSpanBytes) {
             cut();
         }
         parts += any ? 1 : 0;
@@ -126,6 +138,11 @@ public final class TraceCombiner {
     /** How large the trace is by now, encoded. */
     public long bytes() {
         return size;
+    }
+
+    /** As {@link #bytes}, without the log records. */
+    public long spanBytes() {
+        return size - recordBytes;
     }
 
     /** The whole trace. Ends the use of this combiner. */
@@ -170,15 +187,17 @@ public final class TraceCombiner {
             if (first == null || !SpanParts.repeats(first, stored)) {
                 hasSpanParts |= first != null;
                 size += TraceCut.bytes(stored);
+                recordBytes += LogRecordEvents.isRecord(stored) ? TraceCut.bytes(stored) : 0;
                 kept.addSpans(stored);
             }
         }
     }
 
     private void cut() {
-        TraceCut cut = TraceCut.of(resources, maxBytes);
+        TraceCut cut = TraceCut.of(resources, maxBytes, maxSpanBytes);
         resources = cut.resources();
         size = cut.bytes();
+        recordBytes = cut.bytes() - cut.spanBytes();
         if (cut.end() != null) {
             // Otherwise there is but the one span that always stays.
             end = cut.end();

@@ -20,9 +20,10 @@ import java.util.Set;
  *
  * @param resources what stays
  * @param bytes how large that is, encoded
+ * @param spanBytes how large it is without its log records
  * @param end the first span that does not stay; null if all do
  */
-record TraceCut(List<ResourceSpans.Builder> resources, long bytes, Span end) {
+record TraceCut(List<ResourceSpans.Builder> resources, long bytes, long spanBytes, Span end) {
 
     /** A field's number and length, for a message of less than 2 MiB. */
     private static final long FIELD_BYTES = 4;
@@ -32,10 +33,18 @@ record TraceCut(List<ResourceSpans.Builder> resources, long bytes, Span end) {
             TraceCombiner.OLDEST_FIRST;
 
     /** A span, and the groups that it brings along. */
-    private record Place(Span span, ResourceSpans.Builder resource, ScopeSpans scope) {}
+    private record Place(Span span, ResourceSpans.Builder resource, ScopeSpans scope) {
 
-    /** The oldest spans of a trace, up to a size. */
-    static TraceCut of(List<ResourceSpans.Builder> trace, long maxBytes) {
+        /** What it adds to a trace that already has some groups. */
+        long bytesBeyond(Set<Object> groups) {
+            return bytes(span)
+                    + (groups.contains(scope) ? 0 : groupBytes(scope.getScope()))
+                    + (groups.contains(resource) ? 0 : resource.getResource().getSerializedSize());
+        }
+    }
+
+    /** The oldest spans of a trace, up to one size with its log records and another without. */
+    static TraceCut of(List<ResourceSpans.Builder> trace, long maxBytes, long maxSpanBytes) {
         List<Place> places = new ArrayList<>();
         for (ResourceSpans.Builder resource : trace) {
             for (ScopeSpans scope : resource.getScopeSpansList()) {
@@ -47,17 +56,16 @@ record TraceCut(List<ResourceSpans.Builder> resources, long bytes, Span end) {
         places.sort(Comparator.comparing(Place::span, OLDEST_FIRST));
         // Equal messages may lie in several places.
         Set<Object> kept = Collections.newSetFromMap(new IdentityHashMap<>());
+        Set<Object> ofSpans = Collections.newSetFromMap(new IdentityHashMap<>());
         long bytes = 0;
+        long spanBytes = 0;
         Span end = null;
         for (Place place : places) {
-            long more = bytes(place.span);
-            if (!kept.contains(place.scope)) {
-                more += groupBytes(place.scope.getScope());
-            }
-            if (!kept.contains(place.resource)) {
-                more += place.resource.getResource().getSerializedSize();
-            }
-            if (bytes + more > maxBytes && !kept.isEmpty()) {
+            boolean isRecord = LogRecordEvents.isRecord(place.span);
+            long more = place.bytesBeyond(kept);
+            long moreOfSpans = isRecord ? 0 : place.bytesBeyond(ofSpans);
+            if ((bytes + more > maxBytes && !kept.isEmpty())
+                    || (spanBytes + moreOfSpans > maxSpanBytes && !isRecord && spanBytes > 0)) {
                 end = place.span;
                 break;
             }
@@ -65,8 +73,13 @@ record TraceCut(List<ResourceSpans.Builder> resources, long bytes, Span end) {
             kept.add(place.span);
             kept.add(place.scope);
             kept.add(place.resource);
+            if (!isRecord) {
+                spanBytes += moreOfSpans;
+                ofSpans.add(place.scope);
+                ofSpans.add(place.resource);
+            }
         }
-        return new TraceCut(only(kept, trace), bytes, end);
+        return new TraceCut(only(kept, trace), bytes, spanBytes, end);
     }
 
     private static List<ResourceSpans.Builder> only(
