@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.count;
 
+import com.google.common.collect.Iterables;
+
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.counts.CountPlan;
 import io.tempo.core.index.file.PageInput;
@@ -143,7 +145,15 @@ public final class CallCounts {
             List<FragmentJoin.Fragment> fragments = join.fragments(trace);
             OrphanParents boundarySpans = new OrphanParents(fragments);
             Set<BoundarySpan> answered = new HashSet<>();
-            for (OrphanParents.Orphan orphan : boundarySpans.orphans()) {
+            List<OrphanParents.Orphan> misplaced = SharedIdCalls.misplacedServers(boundarySpans);
+            for (OrphanParents.Orphan server : misplaced) {
+                if (server.span().type().call() != null && plan.covers(server.span().second())) {
+                    Object source = fragments.get(server.fragment()).source().source();
+                    subtract(server.span(), weights.applyAsDouble(source));
+                }
+            }
+            for (OrphanParents.Orphan orphan :
+                    Iterables.concat(boundarySpans.orphans(), misplaced)) {
                 OrphanParents.Orphan found = boundarySpans.findParent(orphan);
                 if (found == null) {
                     continue;
@@ -211,6 +221,14 @@ public final class CallCounts {
                 .add(span.duration(), 1);
     }
 
+    private void subtract(BoundarySpan span, double weight) {
+        SpanType type = span.type();
+        if (weight != 0) {
+            of(new Group(type.service(), type.call(), -weight * type.adjustedCount()))
+                    .add(span.duration(), 1);
+        }
+    }
+
     private void takeBack(BoundarySpan span, double weight) {
         if (weight == 0) {
             return;
@@ -218,7 +236,7 @@ public final class CallCounts {
         SpanType type = span.type();
         SpanType.Call call = type.call();
         double each = weight * type.adjustedCount();
-        of(new Group(type.service(), call, -each)).add(span.duration(), 1);
+        subtract(span, weight);
         // A proxy's single span stands for two calls: the one that it receives, and the one that it
         // makes. Both were just subtracted, so add the received one again.
         if (!call.parentService().isEmpty() && !call.parentService().equals(type.service())) {

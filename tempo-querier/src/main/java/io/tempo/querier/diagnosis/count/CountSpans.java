@@ -20,9 +20,15 @@ import java.util.EnumSet;
  * the query returns the spans that may form such a pair, for the query-frontend to match up.
  *
  * @param parents the spans that may have a child in another block; see {@link OrphanSpans#parents}
+ * @param withSharedIds the traces of which all spans may form such a pair; see {@link
+ *     SharedIdCalls}
  */
 public record CountSpans(
-        SelectedTraces choice, CountPlan plan, boolean withCalls, KeyBloomFilter parents)
+        SelectedTraces choice,
+        CountPlan plan,
+        boolean withCalls,
+        KeyBloomFilter parents,
+        KeyBloomFilter withSharedIds)
         implements RowsQuery {
     @Override
     public TraceRange extent() {
@@ -103,8 +109,9 @@ public record CountSpans(
             int to,
             RowsResult.Builder answer) {
         answer.fragments.copyWithoutErrors(traces, row);
+        boolean wantsAll = withSharedIds.mayHave(key);
         for (int span = from; span < to; span++) {
-            if (parents.mayHave(OrphanSpans.keyOf(key, chunk.id(span)))) {
+            if (wantsAll || parents.mayHave(OrphanSpans.keyOf(key, chunk.id(span)))) {
                 answer.fragments.add(BoundarySpan.ofParent(traces, row, chunk, span));
             }
         }
@@ -116,6 +123,7 @@ public record CountSpans(
         out.writeBytes(new CountTable(plan).toBytes());
         out.writeByte(withCalls ? 1 : 0);
         parents.write(out);
+        withSharedIds.write(out);
     }
 
     static CountSpans read(PageInput in) throws IOException {
@@ -123,6 +131,7 @@ public record CountSpans(
                 SelectedTraces.read(in),
                 RowsResult.readCountTable(in).plan(),
                 in.readByte() == 1,
+                KeyBloomFilter.read(in),
                 KeyBloomFilter.read(in));
     }
 }

@@ -69,12 +69,23 @@ final class OrphanParents {
     /** As {@link #parentOf}, with the block that has the parent. */
     Orphan findParent(Orphan orphan) {
         boolean isServer = orphan.span.type().kind() == SpanKind.SERVER;
-        // In Zipkin's model, a client span and its server span share one span id.
-        Orphan client = isServer ? find(orphan, orphan.span.id(), SpanKind.CLIENT) : null;
-        if (client != null && client.span.type().kind() == SpanKind.CLIENT) {
+        Orphan client = clientWithIdOf(orphan);
+        if (client != null) {
             return client;
         }
         return find(orphan, orphan.span.parentId(), isServer ? SpanKind.CLIENT : SpanKind.SERVER);
+    }
+
+    /**
+     * In Zipkin's model, a client span and its server span share one span id. Returns that client
+     * span from another block; null if there is none.
+     */
+    Orphan clientWithIdOf(Orphan server) {
+        if (server.span.type().kind() != SpanKind.SERVER) {
+            return null;
+        }
+        Orphan other = find(server, server.span.id(), SpanKind.CLIENT);
+        return other != null && other.span.type().kind() == SpanKind.CLIENT ? other : null;
     }
 
     private Orphan find(Orphan orphan, int id, SpanKind preferred) {

@@ -54,7 +54,7 @@ record RowsQueryType(String wireName, Class<? extends RowsQuery> type, Reader re
                     new RowsQueryType(
                             "ListSlowRequests.2", ListSlowRequests.class, ListSlowRequests::read),
                     new RowsQueryType("CountTraces.3", CountTraces.class, CountTraces::read),
-                    new RowsQueryType("CountSpans.2", CountSpans.class, CountSpans::read),
+                    new RowsQueryType("CountSpans.3", CountSpans.class, CountSpans::read),
                     new RowsQueryType(
                             "SampleCallTrees.2",
                             SampleCallTrees.class,

@@ -24,6 +24,7 @@ import io.tempo.querier.diagnosis.count.JoinedTrace;
 import io.tempo.querier.diagnosis.count.KeyBloomFilter;
 import io.tempo.querier.diagnosis.count.ListMatchingTraces;
 import io.tempo.querier.diagnosis.count.SelectedTraces;
+import io.tempo.querier.diagnosis.count.SharedIdCalls;
 import io.tempo.querier.diagnosis.count.StratumSizes;
 import io.tempo.querier.diagnosis.count.SumStoredCounts;
 import io.tempo.querier.diagnosis.count.TraceCounter;
@@ -485,6 +486,13 @@ public final class Population {
 
     private CallCounts countSpans(boolean withOperations, boolean withCalls)
             throws InterruptedException {
+        return countSpans(withOperations, withCalls, KeyBloomFilter.NONE);
+    }
+
+    /** Counts a second time if the first shows split traces that need {@link SharedIdCalls}. */
+    private CallCounts countSpans(
+            boolean withOperations, boolean withCalls, KeyBloomFilter withSharedIds)
+            throws InterruptedException {
         CountPlan kinds = withOperations ? plan.of(Kind.ENTRY, Kind.INNER) : plan.of();
         SelectedTraces chosen = choice();
         KeyBloomFilter parents =
@@ -494,7 +502,7 @@ public final class Population {
         List<FragmentJoin.SourceRows> boundarySpans = new ArrayList<>();
         long[] boundarySpanBytes = {0};
         range.ask(
-                new CountSpans(chosen, kinds, withCalls, parents),
+                new CountSpans(chosen, kinds, withCalls, parents, withSharedIds),
                 !parents.isEmpty(),
                 (source, answer) -> {
                     double weight = range.weightOf(source.key());
@@ -510,10 +518,14 @@ public final class Population {
                     session.holdJoin(boundarySpanBytes[0] += 2 * answer.fragments().memoryBytes());
                     session.hold(spans.memoryBytes() + calls.memoryBytes());
                 });
-        calls.addLinks(
-                new FragmentJoin(boundarySpans),
-                kinds,
-                source -> splitWeight(chosen) * range.weightOf(source));
+        FragmentJoin join = new FragmentJoin(boundarySpans);
+        if (withSharedIds.isEmpty()) {
+            KeyBloomFilter found = SharedIdCalls.tracesIn(join);
+            if (!found.isEmpty()) {
+                return countSpans(withOperations, withCalls, found);
+            }
+        }
+        calls.addLinks(join, kinds, source -> splitWeight(chosen) * range.weightOf(source));
         session.keep(spans.memoryBytes() + calls.memoryBytes());
         operations = withOperations ? spans : operations;
         return calls;
