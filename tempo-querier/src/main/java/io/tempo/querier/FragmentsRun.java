@@ -5,6 +5,8 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.memory.Purpose;
+import io.tempo.core.model.HashRange;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.otlp.TraceCombiner;
@@ -49,8 +51,7 @@ final class FragmentsRun {
 
     JobResult findSplit(Task.FindSplit task, List<FragmentSource> sources) {
         long maxFragments = Math.min(task.maxParts(), answerBytes() / TraceId.BYTES);
-        return result(
-                new Answer.Ids(split(sources, task.targets(), maxFragments), Optional.empty()));
+        return result(new Answer.Ids(split(sources, task.targets(), task.range(), maxFragments)));
     }
 
     /** Tells which of some traces each source has; both lists have the same order. */
@@ -65,15 +66,16 @@ final class FragmentsRun {
                 found.add(TraceIds.NONE);
             }
         }
-        return result(new Answer.Ids(found, Optional.empty()));
+        return result(new Answer.Ids(found));
     }
 
     /** The split traces of each source; see {@link SplitFinder#find}. */
-    List<TraceIds> split(List<FragmentSource> sources, int targets, long maxFragments) {
+    List<TraceIds> split(
+            List<FragmentSource> sources, int targets, HashRange range, long maxFragments) {
         try {
             job.begin(Purpose.SCAN, SOURCE_BYTES * Math.min(sources.size(), MAX_RESERVED_SOURCES));
             SplitFinder.Found found =
-                    SplitFinder.find(sources, targets, maxFragments, job, job::isCancelled);
+                    SplitFinder.find(sources, targets, range, maxFragments, job, job::isCancelled);
             found.failures().forEach(unreadable::add);
             if (found.isCut()) {
                 unreadable.add(Task.FindSplit.tooMany(maxFragments));
@@ -86,17 +88,18 @@ final class FragmentsRun {
         }
     }
 
-    JobResult ofRecent(Task.OfParts<?> task, List<RecentPart> parts) {
+    JobResult ofRecent(TenantId tenant, Task.OfParts<?> task, List<RecentPart> parts) {
         job.begin(Purpose.LOOKUP, 0);
         return result(
                 switch (task) {
                     case Task.ListRecent list ->
                             new Answer.Ids(
-                                    list.withIds() ? List.of(ids(parts)) : List.of(),
+                                    list.idsIn().map(range -> ids(parts, range)).stream().toList(),
                                     parts.stream()
                                             .map(FragmentSource::of)
                                             .map(FragmentSource::times)
-                                            .reduce(Bounds::union));
+                                            .reduce(Bounds::union),
+                                    list.withRanges() ? ranges(tenant, parts) : List.of());
                     case Task.ReadRecent read -> spans(parts, read.ids());
                     case Task.FindSplit _ ->
                             throw new IllegalArgumentException(
@@ -104,13 +107,39 @@ final class FragmentsRun {
                 });
     }
 
-    private TraceIds ids(List<RecentPart> parts) {
+    private List<HashRange> ranges(TenantId tenant, List<RecentPart> parts) {
+        List<HashRange> ranges = new ArrayList<>();
+        for (RecentPart part : parts) {
+            if (part instanceof BlockPart block) {
+                ranges.add(block.meta().hashRange());
+                continue;
+            }
+            try {
+                HashRange.Builder range = new HashRange.Builder(tenant.value());
+                TraceIds ids = FragmentSource.of(part).ids(0);
+                ids.stream().forEach(id -> range.add(id.high(), id.low()));
+                if (!ids.isEmpty()) {
+                    ranges.add(range.build());
+                }
+            } catch (IOException | UncheckedIOException e) {
+                unreadable.add(e);
+                ranges.add(HashRange.ALL);
+            }
+        }
+        return ranges;
+    }
+
+    private TraceIds ids(List<RecentPart> parts, HashRange range) {
         List<TraceIds> runs = new ArrayList<>();
         long bytes = 0;
-        for (FragmentSource source : parts.stream().map(FragmentSource::of).toList()) {
+        for (RecentPart part : parts) {
+            if (part instanceof BlockPart block && !block.meta().hashRange().overlaps(range)) {
+                continue;
+            }
+            FragmentSource source = FragmentSource.of(part);
             try {
                 for (int run = 0; run < source.runs(); run++) {
-                    runs.add(source.ids(run));
+                    runs.add(range.select(source.ids(run)));
                     bytes += runs.getLast().memoryBytes();
                     // The runs, their union, and the message.
                     job.hold(3 * bytes);

@@ -76,6 +76,12 @@ final class JobResources implements JobControl, ReadGate, AutoCloseable {
         fetchedBytes = 0;
     }
 
+    /** Reserves further bytes until the job ends. */
+    void keep(long bytes) {
+        keptBytes += bytes;
+        grow();
+    }
+
     /** Ends the work on a table or source: only the answer is kept. */
     void end() {
         needsProcessor = false;

@@ -15,6 +15,7 @@ import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
@@ -131,7 +132,8 @@ public final class PartitionReader {
             }
             case Task.OfTables<?> tables -> visit(job, tables, views.parts(), views, control);
             case RowsTask rows -> RowsRun.of(job, rows, control, scheduler, run -> views.parts().forEach(run::visit));
-            case Task.OfParts<?> parts -> new FragmentsRun(control, new ReadErrors()).ofRecent(parts, views.parts());
+            case JoinTask _ -> throw new IllegalArgumentException("only queriers join split traces");
+            case Task.OfParts<?> parts -> new FragmentsRun(control, new ReadErrors()).ofRecent(job.tenant(), parts, views.parts());
             case Task.OfTraces<?> traces ->
                     TraceRun.of(
                             traces, control, scheduler, run -> views.parts().forEach(run::visit));
@@ -206,7 +208,7 @@ public final class PartitionReader {
                     clock.millis() - lag.toMillis() < 1000 * rows.question().extent().endSecond();
             case Task.OfTraces<?> traces -> lag.compareTo(USUAL_LAG) > 0;
             // The scan of the same query reports the lag.
-            case Task.OfParts<?> parts -> false;
+            case Task.OfParts<?> _, JoinTask _ -> false;
         };
     }
 

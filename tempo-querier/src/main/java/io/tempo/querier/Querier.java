@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.split.FragmentReader;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.TraceBatches;
@@ -12,6 +13,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
@@ -75,18 +77,24 @@ public final class Querier implements JobRunner {
                             scheduler,
                             run -> visit(run, job, running));
             case RowsTask task -> RowsRun.of(job, task, running, scheduler, run -> visit(run, job.scope()));
+            case JoinTask task when job.scope() instanceof Scope.Shares all ->
+                    JoinRun.of(
+                            task.query(),
+                            all.shares(),
+                            running,
+                            one -> one.scope() instanceof Scope.Partitions ? partitions.run(one, running) : runHere(one, running));
             case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
                 ReadErrors unreadable = new ReadErrors();
                 FragmentsRun run = new FragmentsRun(running, unreadable);
                 List<FragmentSource> places =
-                        all.shares().stream().map(one -> place(one, running, unreadable)).toList();
-                yield task.equals(Task.FindSplit.PARTS)
+                        all.shares().stream().map(one -> place(one, task.range(), running, unreadable)).toList();
+                yield task.isLookup()
                         ? run.findFragments(places, Lists.transform(all.shares(), SourceFragments::traces))
                         : run.findSplit(task, places);
             }
             case Task.OfTraces<?> task when job.scope() instanceof Scope.Places places ->
                     TraceRun.of(task, running, scheduler, run -> visit(run, places));
-            case Task.OfParts<?> _, Task.OfTraces<?> _ ->
+            case Task.OfParts<?> _, Task.OfTraces<?> _, JoinTask _ ->
                     throw new IllegalArgumentException(job.task() + " does not fit its scope");
         };
     }
@@ -104,7 +112,7 @@ public final class Querier implements JobRunner {
                     switch (share.source()) {
                         case Scope.StoredBlock block when usesCopyFiles ->
                                 new CopiedFragmentSource(store, block.meta(), index(block), copyFileBytes);
-                        default -> place(share, control, unreadable);
+                        default -> place(share, HashRange.ALL, control, unreadable);
                     };
             shares.add(new TraceBatches.Share(source, share.traces()));
         }
@@ -115,12 +123,12 @@ public final class Querier implements JobRunner {
         return BlockIndexReader.ofStored(indexes, block.meta());
     }
 
-    private FragmentSource place(SourceFragments share, JobControl control, ReadErrors unreadable) {
+    private FragmentSource place(SourceFragments share, HashRange range, JobControl control, ReadErrors unreadable) {
         return switch (share.source()) {
             case Scope.Live live -> FragmentSource.of(live.part());
             case Scope.LocalBlock local -> FragmentSource.of(local.part());
             case Scope.StoredBlock stored -> FragmentSource.of(store, stored.meta());
-            case Scope.Partitions _ -> new RemoteFragmentSource(share, partitions, control, unreadable);
+            case Scope.Partitions _ -> new RemoteFragmentSource(share, range, partitions, control, unreadable);
             case Scope.Places _, Scope.Shares _ ->
                     throw new IllegalArgumentException("expected one place, got several");
         };

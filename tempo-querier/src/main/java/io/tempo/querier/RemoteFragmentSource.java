@@ -3,6 +3,7 @@ package io.tempo.querier;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.split.FragmentSource;
@@ -24,11 +25,16 @@ import java.util.Optional;
 /**
  * The recent data that a live-store or an instance has of some partitions.
  *
+ * @param range only the ids in it are listed
  * @param liveStores runs jobs on partitions
  * @param unreadable takes what they could not read
  */
 record RemoteFragmentSource(
-        SourceFragments share, JobRunner liveStores, JobControl control, ReadErrors unreadable)
+        SourceFragments share,
+        HashRange range,
+        JobRunner liveStores,
+        JobControl control,
+        ReadErrors unreadable)
         implements FragmentSource {
     @Override
     public Bounds times() {
@@ -38,7 +44,7 @@ record RemoteFragmentSource(
     @Override
     public TraceIds ids(int run) {
         return TraceIds.union(
-                ask(new Task.ListRecent(true)).stream()
+                ask(new Task.ListRecent(Optional.of(range), false)).stream()
                         .flatMap(ids -> ids.bySource().stream())
                         .toList());
     }

@@ -9,6 +9,7 @@ import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.Purpose;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.ReadGate;
@@ -247,7 +248,7 @@ final class TableRun {
     void visitWhole(List<RecentPart> wanted, List<RecentPart> all) {
         List<FragmentSource> places = all.stream().map(FragmentSource::of).toList();
         List<TraceIds> byPart =
-                new FragmentsRun(job, unreadable).split(places, all.size(), Long.MAX_VALUE);
+                new FragmentsRun(job, unreadable).split(places, all.size(), HashRange.ALL, Long.MAX_VALUE);
         TraceIds split = TraceIds.union(byPart).filter(id -> !subset.without().contains(id));
         skipped = subset.without().union(split);
         wanted.forEach(this::visit);

@@ -385,12 +385,13 @@ final class MergeQueue {
             large = free.stream().filter(block -> !windows.isSmall(block)).toList();
             merges.addAll(MergeSelection.selectSmall(small, limits, windows, since, now));
         }
-        merges.addAll(MergeSelection.select(large, limits, since, now));
+        CompactionRanges ranges = CompactionRanges.of(live, limits);
+        merges.addAll(MergeSelection.select(large, limits, ranges, since, now));
         Set<UUID> freeIds = free.stream().map(BlockMeta::blockId).collect(Collectors.toSet());
         List<BlockMeta> changing = new ArrayList<>(live);
         changing.removeIf(block -> freeIds.contains(block.blockId()));
         merges.forEach(changing::addAll);
-        merges.addAll(MergeSelection.selectLeftovers(large, changing, limits, since, now));
+        merges.addAll(MergeSelection.selectLeftovers(large, changing, limits, ranges, since, now));
         return merges;
     }
 }

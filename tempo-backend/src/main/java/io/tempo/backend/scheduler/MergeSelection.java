@@ -5,6 +5,7 @@ import io.tempo.backend.scheduler.state.MergeLimits;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.HashRange;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -72,8 +73,9 @@ final class MergeSelection {
      * @param age in windows; negative for the future
      * @param replicationFactor of all blocks
      * @param part of the window, if a dividing time falls into it
+     * @param range see {@link CompactionRanges}
      */
-    private record Group(int level, long age, int replicationFactor, int part)
+    private record Group(int level, long age, int replicationFactor, int part, HashRange range)
             implements Comparable<Group> {
 
         private static final Comparator<Group> ORDER =
@@ -81,7 +83,10 @@ final class MergeSelection {
                         .thenComparingInt(Group::level)
                         .thenComparingLong(Group::age)
                         .thenComparingInt(Group::replicationFactor)
-                        .thenComparingInt(Group::part);
+                        .thenComparingInt(Group::part)
+                        .thenComparingLong(g -> g.range.min())
+                        .thenComparingLong(g -> g.range.max())
+                        .thenComparingLong(g -> g.range.seed());
 
         boolean isActive() {
             return level >= 0;
@@ -95,9 +100,10 @@ final class MergeSelection {
 
     private record Candidate(Group group, BlockMeta meta) {
 
-        static Candidate of(BlockMeta meta, int level, long age, Instant divide) {
+        static Candidate of(BlockMeta meta, int level, long age, Instant divide, HashRange range) {
             int part = meta.endTime().isBefore(divide) ? 1 : 0;
-            return new Candidate(new Group(level, age, meta.replicationFactor(), part), meta);
+            return new Candidate(
+                    new Group(level, age, meta.replicationFactor(), part, range), meta);
         }
 
         boolean fits(Candidate other) {
@@ -114,8 +120,12 @@ final class MergeSelection {
      * @return the inputs of each merge, disjoint, the most useful merge first
      */
     static List<List<BlockMeta>> select(
-            Collection<BlockMeta> blocks, MergeLimits limits, Instant divide, Instant now) {
-        List<Candidate> candidates = candidates(blocks, limits, divide, now);
+            Collection<BlockMeta> blocks,
+            MergeLimits limits,
+            CompactionRanges ranges,
+            Instant divide,
+            Instant now) {
+        List<Candidate> candidates = candidates(blocks, limits, ranges, divide, now);
         return limits.tiered()
                 ? merges(
                         candidates,
@@ -147,7 +157,7 @@ final class MergeSelection {
                 boolean recent = meta.endTime().isAfter(now.minus(ACTIVE));
                 Duration length = recent ? windows.recent() : windows.old();
                 long age = window(now, length) - window(meta.endTime(), length);
-                candidates.add(Candidate.of(meta, recent ? 0 : -1, age, divide));
+                candidates.add(Candidate.of(meta, recent ? 0 : -1, age, divide, HashRange.ALL));
             }
         }
         int open = Math.clamp(OPEN_WINDOW_INPUTS, limits.minInputs(), limits.maxInputs());
@@ -161,7 +171,7 @@ final class MergeSelection {
     /**
      * Selects merges of the blocks that {@link #select} leaves in closed windows of the last day,
      * one of each level. They are about to be indexed, and merging them later would mean indexing
-     * them again. A window has one such merge at a time, of its smallest blocks.
+     * them again. A window has one such merge at a time in each hash range, of its smallest blocks.
      *
      * @param changing blocks that are in a merge or wait for one; their windows are passed over
      */
@@ -169,6 +179,7 @@ final class MergeSelection {
             Collection<BlockMeta> blocks,
             Collection<BlockMeta> changing,
             MergeLimits limits,
+            CompactionRanges ranges,
             Instant divide,
             Instant now) {
         Duration length = limits.window();
@@ -184,7 +195,8 @@ final class MergeSelection {
                     && window < open
                     && !busy.contains(window)
                     && isMergeable(meta, limits)) {
-                Candidate candidate = Candidate.of(meta, 0, open - window, divide);
+                Candidate candidate =
+                        Candidate.of(meta, 0, open - window, divide, ranges.rangeOf(meta));
                 groups.computeIfAbsent(candidate.group, _ -> new ArrayList<>()).add(candidate);
             }
         }
@@ -240,7 +252,11 @@ final class MergeSelection {
     }
 
     private static List<Candidate> candidates(
-            Collection<BlockMeta> blocks, MergeLimits limits, Instant divide, Instant now) {
+            Collection<BlockMeta> blocks,
+            MergeLimits limits,
+            CompactionRanges ranges,
+            Instant divide,
+            Instant now) {
         long current = window(now, limits.window());
         long edge = edge(now, limits.window());
         List<Candidate> candidates = new ArrayList<>();
@@ -248,7 +264,8 @@ final class MergeSelection {
             long window = window(meta.endTime(), limits.window());
             if (window != edge && isMergeable(meta, limits)) {
                 int level = window > edge ? meta.compactionLevel() : -1;
-                candidates.add(Candidate.of(meta, level, current - window, divide));
+                candidates.add(
+                        Candidate.of(meta, level, current - window, divide, ranges.rangeOf(meta)));
             }
         }
         return candidates;
@@ -260,14 +277,21 @@ final class MergeSelection {
     }
 
     /**
-     * The age of the oldest block of received spans in a window where they pile up; zero if there
-     * is none. It does not depend on what is selected, so it also shows faults of the selection.
+     * The age of the oldest block of received spans in a window and hash range where they pile up;
+     * zero if there is none. It does not depend on what is selected, so it also shows faults of the
+     * selection.
      */
     static Duration unmergedAge(Collection<BlockMeta> blocks, MergeLimits limits, Instant now) {
+        CompactionRanges ranges = CompactionRanges.of(blocks, limits);
         return blocks.stream()
                 .filter(meta -> meta.compactionLevel() == 0 && isMergeable(meta, limits))
-                .map(BlockMeta::endTime)
-                .collect(Collectors.groupingBy(end -> window(end, limits.window())))
+                .collect(
+                        Collectors.groupingBy(
+                                meta ->
+                                        List.of(
+                                                window(meta.endTime(), limits.window()),
+                                                ranges.rangeOf(meta)),
+                                Collectors.mapping(BlockMeta::endTime, Collectors.toList())))
                 .values()
                 .stream()
                 .filter(ends -> ends.size() >= Math.max(PILE, limits.maxInputs()))

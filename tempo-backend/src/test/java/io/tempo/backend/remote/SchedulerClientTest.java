@@ -20,6 +20,7 @@ import io.tempo.core.auth.InternalToken;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.index.IndexEntry;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.BackendSchedulerGrpc.BackendSchedulerBlockingStub;
@@ -213,6 +214,7 @@ class SchedulerClientTest {
                 1,
                 List.of(new UUID(1, number)),
                 List.of(),
-                0);
+                0,
+                HashRange.ALL);
     }
 }

@@ -12,6 +12,7 @@ import io.tempo.backend.scheduler.state.SchedulerSettings;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.TenantBlocks;
 import io.tempo.core.testing.FullSuite;
@@ -183,7 +184,8 @@ class ManyBlocksTest {
                 1,
                 lineage.replaces(),
                 List.of(),
-                0);
+                0,
+                HashRange.ALL);
     }
 
     @Test

@@ -83,7 +83,8 @@ class MergeSelectionProperties {
     }
 
     private static List<List<BlockMeta>> select(List<BlockMeta> blocks, MergeLimits limits) {
-        return MergeSelection.select(blocks, limits, Instant.MIN, NOW);
+        return MergeSelection.select(
+                blocks, limits, CompactionRanges.of(blocks, limits), Instant.MIN, NOW);
     }
 
     private static long hour(Instant time) {

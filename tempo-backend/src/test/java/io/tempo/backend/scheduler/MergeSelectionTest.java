@@ -36,12 +36,19 @@ class MergeSelectionTest {
         for (int round = 0; round <= rounds; round++) {
             List<List<BlockMeta>> merges =
                     MergeSelection.selectLeftovers(
-                            live, List.of(), limits, Instant.MIN, NOW.plusSeconds(2200));
+                            live,
+                            List.of(),
+                            limits,
+                            CompactionRanges.of(live, limits),
+                            Instant.MIN,
+                            NOW.plusSeconds(2200));
             if (round < rounds) {
                 for (int i = 0; i < blocksAtATime; i++) {
                     live.add(block(number++, NOW.plusSeconds(round), 0, 2_000, 6_500_000));
                 }
-                merges = MergeSelection.select(live, limits, Instant.MIN, NOW);
+                merges =
+                        MergeSelection.select(
+                                live, limits, CompactionRanges.of(live, limits), Instant.MIN, NOW);
             }
             for (List<BlockMeta> inputs : merges) {
                 live.removeAll(inputs);
@@ -151,7 +158,14 @@ class MergeSelectionTest {
                         .mapToObj(i -> block(i, NOW.minusSeconds(i), 0, 1, 1))
                         .toList();
 
-        assertThat(ids(MergeSelection.select(blocks, LIMITS, NOW.minusSeconds(1), NOW)))
+        assertThat(
+                        ids(
+                                MergeSelection.select(
+                                        blocks,
+                                        LIMITS,
+                                        CompactionRanges.of(blocks, LIMITS),
+                                        NOW.minusSeconds(1),
+                                        NOW)))
                 .containsExactly(List.of(0L, 1L), List.of(2L, 3L));
     }
 
@@ -187,7 +201,14 @@ class MergeSelectionTest {
 
     private static List<List<Long>> leftovers(
             List<BlockMeta> blocks, List<BlockMeta> changing, Instant now) {
-        return ids(MergeSelection.selectLeftovers(blocks, changing, LIMITS, Instant.MIN, now));
+        return ids(
+                MergeSelection.selectLeftovers(
+                        blocks,
+                        changing,
+                        LIMITS,
+                        CompactionRanges.of(blocks, LIMITS),
+                        Instant.MIN,
+                        now));
     }
 
     private static BlockMeta format(int number, String format) {
@@ -199,7 +220,9 @@ class MergeSelectionTest {
     }
 
     private static List<List<Long>> select(List<BlockMeta> blocks, MergeLimits limits) {
-        return ids(MergeSelection.select(blocks, limits, Instant.MIN, NOW));
+        return ids(
+                MergeSelection.select(
+                        blocks, limits, CompactionRanges.of(blocks, limits), Instant.MIN, NOW));
     }
 
     private static List<List<Long>> ids(List<List<BlockMeta>> merges) {
@@ -215,7 +238,14 @@ class MergeSelectionTest {
         for (int day = 0; day < 31; day++) {
             Instant now = NOW.plus(Duration.ofDays(day));
             List<BlockMeta> blocks = List.of(block(1, now, 0, 1, 1), block(2, now, 0, 1, 1));
-            assertThat(MergeSelection.select(blocks, limits, Instant.MIN, now)).hasSize(1);
+            assertThat(
+                            MergeSelection.select(
+                                    blocks,
+                                    limits,
+                                    CompactionRanges.of(blocks, limits),
+                                    Instant.MIN,
+                                    now))
+                    .hasSize(1);
         }
     }
 
@@ -230,7 +260,12 @@ class MergeSelectionTest {
                         block(2, end.minusSeconds(1), 1, 1, 1));
         assertThat(
                         MergeSelection.selectLeftovers(
-                                blocks, List.of(), limits, Instant.MIN, end.plusSeconds(600)))
+                                blocks,
+                                List.of(),
+                                limits,
+                                CompactionRanges.of(blocks, limits),
+                                Instant.MIN,
+                                end.plusSeconds(600)))
                 .hasSize(1);
     }
 }

@@ -18,6 +18,7 @@ import io.tempo.backend.redaction.Redaction.State;
 import io.tempo.backend.redaction.TooManyRedactionsException;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -63,6 +64,30 @@ class RedactionTest {
         assertThat(done.traces()).as("what it was about").isNull();
         assertThat(simulation.objects.list("").stream().filter(o -> o.key().contains("compacted")))
                 .isEmpty();
+    }
+
+    @Test
+    void aFalseHashRangeHidesNoTraceFromARedaction() throws IOException {
+        List<BlockMeta> blocks = List.of(simulation.block(1, 11, 21), simulation.block(12, 22));
+        for (int i = 0; i < blocks.size(); i++) {
+            simulation.store().publish(blocks.get(i).withHashRange(new HashRange(1, i, i)));
+        }
+        Simulation.Server server = ready();
+
+        submit(server, query("{ span:id =~ `0*b` } && { span:id =~ `0*c` }"), false);
+        run(server);
+        run(server);
+        assertThat(simulation.spans()).containsExactly(1L, 21L, 22L);
+    }
+
+    @Test
+    void norFromARedactionById() throws IOException {
+        simulation.store().publish(simulation.block(1, 11).withHashRange(new HashRange(1, 0, 0)));
+        Simulation.Server server = ready();
+
+        submit(server, ids(2), false);
+        run(server);
+        assertThat(simulation.spans()).containsExactly(1L);
     }
 
     @Test

@@ -13,18 +13,24 @@ import io.tempo.core.index.file.Weighed;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.tracerows.ErrorsByBlock;
 import io.tempo.core.index.tracerows.SummedRows;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TopTraces;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.querier.diagnosis.count.JoinQuery;
+import io.tempo.querier.diagnosis.count.JoinResult;
 import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.SumStoredCounts;
 import io.tempo.querier.frontend.index.SummedRowsReader;
 import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.frontend.split.SharedJoins;
+import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobFeature;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
@@ -43,6 +49,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -62,6 +69,7 @@ public final class DiagnosisQueries {
     private final TraceLookup lookup;
     private final SharedJoins joins;
     private List<SourceFragments> sources;
+    private Map<Object, List<HashRange>> recentHashRanges;
 
     /** Makes an answer. It is called again if a block is deleted meanwhile. */
     @FunctionalInterface
@@ -143,6 +151,67 @@ public final class DiagnosisQueries {
                             ((RowsTask) job.task()).answerOf(result).rows());
                 };
         session.run(jobs.getFirst().job().task(), jobs, merger, _ -> {});
+    }
+
+    /** Whether jobs that require a feature may be planned. */
+    public boolean queriersSupport(JobFeature feature) {
+        return session.queriersSupport(feature);
+    }
+
+    /**
+     * Asks the live-stores for the hash ranges of their traces, by the key of their source. One
+     * that does not tell them has no entry.
+     */
+    public Map<Object, List<HashRange>> recentHashRanges() throws InterruptedException {
+        if (recentHashRanges == null) {
+            Map<Object, List<HashRange>> ranges = new HashMap<>();
+            List<PlannedJob> jobs = new ArrayList<>();
+            for (SourceFragments source : sources()) {
+                if (source.source() instanceof Scope.Partitions partitions) {
+                    jobs.add(PlannedJob.of(partitions, source.tenant(), Task.ListRecent.RANGES));
+                }
+            }
+            session.runInOrder(
+                    jobs,
+                    (done, result) ->
+                            ranges.put(
+                                    SourceFragments.keyOf(done.job().tenant(), done.job().scope()),
+                                    Task.ListRecent.RANGES.answerOf(result).ranges()));
+            ranges.values().removeIf(List::isEmpty);
+            recentHashRanges = ranges;
+        }
+        return recentHashRanges;
+    }
+
+    /**
+     * A job that joins the split traces of some sources or their row groups, at least one. They
+     * share no trace with other sources.
+     */
+    public record Join<R extends JoinResult>(
+            JoinQuery<R> query, List<SourceFragments> scopes, Consumer<R> result) {}
+
+    /**
+     * Runs joins, and passes on their results in their order. Queriers must {@linkplain
+     * #queriersSupport support} {@link JobFeature#RANGE_JOINS}.
+     */
+    // A job's result has the type of its query.
+    @SuppressWarnings("unchecked")
+    public <R extends JoinResult> void join(List<Join<R>> joins) throws InterruptedException {
+        IdentityHashMap<Task<?>, Join<R>> byTask = new IdentityHashMap<>();
+        List<PlannedJob> jobs = new ArrayList<>();
+        for (Join<R> join : joins) {
+            JoinTask task = new JoinTask(join.query);
+            byTask.put(task, join);
+            jobs.add(JoinPlanner.jobOn(task, join.scopes, SourceFragments.timesOf(join.scopes)));
+        }
+        if (!jobs.isEmpty()) {
+            Merger merger =
+                    (done, result) ->
+                            byTask.get(done.job().task())
+                                    .result
+                                    .accept((R) ((Answer.Joined) result.answer()).result());
+            session.run(jobs.getFirst().job().task(), jobs, merger, _ -> {});
+        }
     }
 
     /**

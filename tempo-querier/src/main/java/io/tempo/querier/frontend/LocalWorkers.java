@@ -1,7 +1,9 @@
 package io.tempo.querier.frontend;
 
+import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobRunner;
 
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -14,6 +16,7 @@ import java.util.concurrent.ThreadFactory;
  */
 public final class LocalWorkers implements AutoCloseable {
 
+    private final Set<JobFeature> features;
     private final JobRunner runner;
     private final ExecutorService threads;
     private final JobQueue.Connection connection;
@@ -23,6 +26,12 @@ public final class LocalWorkers implements AutoCloseable {
      * workers for scans that wait for a bucket.
      */
     public LocalWorkers(JobQueue queue, JobRunner runner, int width, int scans, int waitingScans) {
+        this(queue, runner, width, scans, waitingScans, JobFeature.ALL);
+    }
+
+    LocalWorkers(
+            JobQueue queue, JobRunner runner, int width, int scans, int waitingScans, Set<JobFeature> features) {
+        this.features = features;
         this.runner = runner;
         ThreadFactory factory = Thread.ofPlatform().daemon().name("querier-", 0).factory();
         this.threads =
@@ -42,6 +51,11 @@ public final class LocalWorkers implements AutoCloseable {
             } catch (RejectedExecutionException stopping) {
                 return false;
             }
+        }
+
+        @Override
+        public Set<JobFeature> features() {
+            return features;
         }
 
         @Override

@@ -19,6 +19,7 @@ import io.tempo.querier.frontend.index.IndexReads;
 import io.tempo.querier.frontend.index.SummedRowsReader;
 import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.SearchTask;
@@ -249,7 +250,7 @@ final class QuerySession implements AutoCloseable {
     }
 
     private static boolean counts(Task<?> task) {
-        return task instanceof SeriesTask || task instanceof RowsTask;
+        return task instanceof SeriesTask || task instanceof RowsTask || task instanceof JoinTask;
     }
 
     /** Runs as many jobs at a time as is configured for the kind of their task. */

@@ -18,6 +18,7 @@ import io.tempo.core.storage.blocks.CacheMetrics;
 import io.tempo.querier.job.CachedResult;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceFragments;
@@ -182,6 +183,7 @@ public final class ResultCache {
                 switch (job.task()) {
                     case Task.OfTables<?> task -> task.key();
                     case RowsTask task -> task.key();
+                    case JoinTask task -> task.key();
                     default -> job.task();
                 };
         if (job.scope() instanceof Scope.StoredBlock block
@@ -204,7 +206,9 @@ public final class ResultCache {
         return maxBytes > 0
                 && (job.task() instanceof Task.OfTables<?> task
                         ? task.isCacheable()
-                        : job.task() instanceof Task.FindSplit || job.task() instanceof RowsTask)
+                        : job.task() instanceof Task.FindSplit
+                                || job.task() instanceof RowsTask
+                                || job.task() instanceof JoinTask)
                 && isOfBlocks(job.scope())
                 && blocks.isCurrent(job.tenant());
     }

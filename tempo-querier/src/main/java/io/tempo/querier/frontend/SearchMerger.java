@@ -115,6 +115,10 @@ final class SearchMerger implements Merger {
 
     /** Jobs that join traces, without those that the scans so far have ruled out. */
     List<PlannedJob> narrow(List<PlannedJob> joins) {
-        return joins.stream().flatMap(join -> failing.narrow(join).stream()).toList();
+        List<PlannedJob> left =
+                joins.stream().flatMap(join -> failing.narrow(join).stream()).toList();
+        // Later joins are of other fragments.
+        failing.clear();
+        return left;
     }
 }

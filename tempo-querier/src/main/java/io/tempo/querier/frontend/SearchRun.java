@@ -150,12 +150,12 @@ final class SearchRun {
         long step = order == TraceOrder.NEWEST ? 1 : Integer.MAX_VALUE;
         do {
             List<PlannedJob> joins = split.findMore(Ints.saturatedCast(step), merger::needs);
-            Map<Boolean, List<PlannedJob>> ready =
-                    scans.stream().collect(Collectors.partitioningBy(split::areKnown));
+            Map<Boolean, List<PlannedJob>> ready = split.byKnown(scans);
             runJobs(ready.get(true).stream().flatMap(split::without).toList(), merger, streamed);
             // Afterwards, since most split traces then rank too low, or are known not to match.
             runJobs(merger.narrow(joins), merger, streamed);
             scans = ready.get(false);
+            split.release(scans);
             step *= GROWTH;
         } while (!split.isComplete());
     }

@@ -17,6 +17,7 @@ import io.tempo.querier.job.SeriesTask;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -73,7 +74,7 @@ final class SeriesMerger implements Merger {
         } else {
             List<Sources> joined = task.needsWholeTraces() ? session.sources() : withDuplicates();
             if (!joined.isEmpty()) {
-                jobs = withJoins(scans, answered, joined);
+                jobs = withJoins(scans, answered, joined, partial);
             }
         }
         session.run(
@@ -120,20 +121,34 @@ final class SeriesMerger implements Merger {
 
     /**
      * The scans without split traces, and the jobs that join these. Rollups have counted their
-     * fragments, so that is subtracted first.
+     * fragments, so that is subtracted first. If the split traces take several rounds, all but the
+     * last are run here.
      */
     private List<PlannedJob> withJoins(
-            List<PlannedJob> scans, Predicate<BlockMeta> answered, List<Sources> joined)
+            List<PlannedJob> scans,
+            Predicate<BlockMeta> answered,
+            List<Sources> joined,
+            PartialAnswers<MetricsAnswer> partial)
             throws InterruptedException {
         SplitTraces split = new SplitTraces(new SessionSplitContext(session, joined), task);
-        split.findAll();
-        List<PlannedJob> joins = split.joins();
-        session.runInOrder(
-                split.fragmentsIn(answered),
-                (_, result) -> all.subtract(task.answerOf(result).series()));
-        return Stream.concat(joins.stream(), scans.stream().flatMap(split::without))
-                .sorted(PlannedJob.NEWEST_FIRST)
-                .toList();
+        while (true) {
+            List<PlannedJob> joins = split.findMore(Integer.MAX_VALUE, _ -> true);
+            session.runInOrder(
+                    split.fragmentsIn(answered),
+                    (_, result) -> all.subtract(task.answerOf(result).series()));
+            Map<Boolean, List<PlannedJob>> ready = split.byKnown(scans);
+            List<PlannedJob> jobs =
+                    Stream.concat(joins.stream(), ready.get(true).stream().flatMap(split::without))
+                            .sorted(PlannedJob.NEWEST_FIRST)
+                            .toList();
+            if (split.isComplete()) {
+                return jobs;
+            }
+            int none = firstIntervalAfter(Long.MAX_VALUE);
+            session.run(task, jobs, this, _ -> partial.changed(() -> finish(none)));
+            scans = ready.get(false);
+            split.release(scans);
+        }
     }
 
     @Override

@@ -24,7 +24,7 @@ record SessionSplitContext(QuerySession session, List<Sources> searched) impleme
     @Override
     public List<SourceFragments> listSources(int leastSources) throws InterruptedException {
         List<SourceFragments> fragmentSources = new ArrayList<>();
-        Task.ListRecent times = new Task.ListRecent(false);
+        Task.ListRecent times = Task.ListRecent.TIMES;
         List<PlannedJob> jobs = new ArrayList<>();
         for (Sources sources : searched) {
             TenantId tenant = sources.tenant();

@@ -220,6 +220,9 @@ public final class TraceLookup {
             }
         }
         byId.values().removeIf(meta -> !meta.overlaps(query.startNanos(), query.endNanos()));
+        if (query.usesIndex()) {
+            byId.values().removeIf(meta -> !meta.hashRange().contains(query.id()));
+        }
         List<BlockMeta> blocks = List.copyOf(byId.values());
         return query.usesIndex()
                 ? session.selector().withTraces(blocks, List.of(query.id()))

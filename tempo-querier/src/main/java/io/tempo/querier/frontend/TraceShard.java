@@ -4,6 +4,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.SourceFragments;
@@ -56,6 +57,17 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
 
     PlannedJob job(Task.OfTraces<?> task) {
         return PlannedJob.ofAnyTime(new Job(tenant, task, scope), name);
+    }
+
+    /** The task that looks for those of some traces that are in the hash range of a source. */
+    Task.FindTraces find(List<TraceId> ids) {
+        if (!(scope instanceof Scope.Places places) || !places.recent().isEmpty()) {
+            return new Task.FindTraces(ids);
+        }
+        return new Task.FindTraces(
+                ids.stream()
+                        .filter(id -> places.blocks().stream().anyMatch(meta -> meta.hashRange().contains(id)))
+                        .toList());
     }
 
     /** Those that are, or are going to be, a block. Partitions may have spans of any time. */

@@ -3,6 +3,7 @@ package io.tempo.querier.frontend;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
@@ -19,6 +20,7 @@ import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceLocation;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -54,6 +56,8 @@ final class WholeTraces {
 
     /** A longer trace has a span with a wrong clock, and no fragments in the years between. */
     private static final long MAX_PLAUSIBLE_NANOS = TimeUnit.DAYS.toNanos(30);
+
+    private static final int RANGE_BITS = 8;
 
     private final QuerySession session;
     private final SearchTask task;
@@ -175,7 +179,7 @@ final class WholeTraces {
         Task.FindTraces find = new Task.FindTraces(ids);
         List<TraceShard> shards = TraceShard.of(asked, session.config());
         session.runInOrder(
-                shards.stream().map(shard -> shard.job(find)).toList(),
+                shards.stream().map(shard -> shard.job(task.usesIndex() ? shard.find(ids) : find)).toList(),
                 (job, result) -> {
                     for (TraceLocation part : find.answerOf(result).places()) {
                         parts.add(part.id());
@@ -199,7 +203,7 @@ final class WholeTraces {
         List<SourceFragments> timed =
                 parts.stream().filter(part -> part.source().partitionCount() == 0).toList();
         Stream<SourceFragments> blocks = session.blocks().stream().map(WholeTraces::placeOf);
-        parts.addAll(ChainLookup.follow(new SessionSplitContext(session), timed, blocks, searched));
+        parts.addAll(ChainLookup.follow(new SessionSplitContext(session), timed, blocks, searched, HashRange.ALL, task.usesIndex()));
         return parts;
     }
 
@@ -225,10 +229,17 @@ final class WholeTraces {
             List<BlockMeta> blocks =
                     sources.blocks().stream()
                             .filter(meta -> isNear(meta, times) || isCovered(meta))
+                            .filter(meta -> !task.usesIndex() || mayHaveAny(meta, matches))
+                            // Blocks that share a job then have the same few traces in their range.
+                            .sorted(Comparator.comparingLong(meta -> meta.hashRange().nearestPart(RANGE_BITS).min()))
                             .toList();
             near.add(sources.withBlocks(blocks));
         }
         return near;
+    }
+
+    private static boolean mayHaveAny(BlockMeta block, List<TraceMatch> matches) {
+        return matches.stream().anyMatch(match -> block.hashRange().contains(match.traceId()));
     }
 
     /** Of a trace that a wrong clock has stretched, only the ends and the query's time count. */

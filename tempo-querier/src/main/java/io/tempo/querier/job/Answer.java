@@ -5,11 +5,13 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TypedValue;
 import io.tempo.core.traceql.metrics.PartialSeries;
+import io.tempo.querier.diagnosis.count.JoinResult;
 import io.tempo.querier.diagnosis.count.RowsResult;
 
 import java.util.List;
@@ -81,6 +83,15 @@ public sealed interface Answer {
         }
     }
 
+    /** What a join of the diagnosis has found. */
+    record Joined(JoinResult result) implements Answer {
+
+        @Override
+        public long memoryBytes() {
+            return result.memoryBytes();
+        }
+    }
+
     /** Where traces lie: one for each trace and each source that has spans of it. */
     record Places(List<TraceLocation> places) implements Answer {
 
@@ -133,10 +144,16 @@ public sealed interface Answer {
      *
      * @param bySource those of each source that was asked; empty if none has answered
      * @param times of a live-store's spans, in unix nanoseconds; empty if it has none
+     * @param ranges hash ranges that cover a live-store's traces; empty if they were not measured
      */
-    record Ids(List<TraceIds> bySource, Optional<Bounds> times) implements Answer {
+    record Ids(List<TraceIds> bySource, Optional<Bounds> times, List<HashRange> ranges) implements Answer {
 
-        public static final Ids NONE = new Ids(List.of(), Optional.empty());
+        public static final Ids NONE = new Ids(List.of());
+
+        /** Only ids. */
+        public Ids(List<TraceIds> bySource) {
+            this(bySource, Optional.empty(), List.of());
+        }
 
         @Override
         public long memoryBytes() {

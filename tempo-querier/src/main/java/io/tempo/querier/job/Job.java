@@ -36,6 +36,6 @@ public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset
 
     /** The features that a process needs to run it. None for the jobs that version 0.8 knows. */
     public Set<JobFeature> requiredFeatures() {
-        return Set.of();
+        return task instanceof JoinTask ? Set.of(JobFeature.RANGE_JOINS) : Set.of();
     }
 }

@@ -10,7 +10,10 @@ import java.util.stream.Collectors;
  */
 public enum JobFeature {
     /** Reads the jobs of the diagnosis as protobuf messages. */
-    ROWS_MESSAGES(0);
+    ROWS_MESSAGES(0),
+
+    /** Runs a {@link JoinTask}. */
+    RANGE_JOINS(8);
 
     /** The features of this release. */
     public static final Set<JobFeature> ALL = Set.of(values());

@@ -38,6 +38,7 @@ public record JobResult(
                     case Task.OfTables<?> task -> task.begin(control, () -> TraceIds.NONE).answer();
                     case Task.OfParts<?> task -> task.nothing();
                     case RowsTask task -> new Answer.Rows(new RowsResult.Builder().build());
+                    case JoinTask task -> new Answer.Joined(task.query().begin().finish());
                     case Task.FindTraces task -> new Answer.Places(List.of());
                     case Task.ReadTrace task ->
                             new Answer.Spans(

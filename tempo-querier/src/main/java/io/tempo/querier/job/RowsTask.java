@@ -4,22 +4,32 @@ import com.google.common.base.Suppliers;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 
+import io.tempo.core.jobs.RowsMessages;
 import io.tempo.querier.diagnosis.count.RowsQuery;
+import io.tempo.querier.diagnosis.count.RowsQueryCodec;
 
 import java.util.function.Supplier;
 
 /** Answers a query of the diagnosis from the rows of a source. Immutable. */
 public final class RowsTask implements Task<Answer.Rows> {
     private final RowsQuery question;
+    private final Supplier<RowsMessages.Query> message;
     private final Supplier<HashCode> digest;
 
     public RowsTask(RowsQuery question) {
         this.question = question;
-        this.digest = Suppliers.memoize(() -> Hashing.sha256().hashBytes(question.toBytes()));
+        this.message = Suppliers.memoize(() -> RowsQueryCodec.encode(question));
+        this.digest =
+                Suppliers.memoize(() -> Hashing.sha256().hashBytes(message.get().toByteArray()));
     }
 
     public RowsQuery question() {
         return question;
+    }
+
+    /** Returns the message of the query, which all its jobs share. */
+    public RowsMessages.Query message() {
+        return message.get();
     }
 
     /**

@@ -2,6 +2,7 @@ package io.tempo.querier.job;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.recent.BlockPart;
@@ -46,6 +47,11 @@ public record SourceFragments(TenantId tenant, Scope source, Bounds times, Trace
         return source instanceof Scope.StoredBlock block
                 ? Optional.of(block.meta())
                 : Optional.empty();
+    }
+
+    /** The hash range of its traces; {@link HashRange#ALL} unless it is a stored block. */
+    public HashRange hashRange() {
+        return stored().map(BlockMeta::hashRange).orElse(HashRange.ALL);
     }
 
     /** Equal for all shares of a source. */

@@ -4,6 +4,7 @@ import com.google.common.base.Suppliers;
 
 import io.tempo.querier.job.StoredBlocks.Naming;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +66,9 @@ public final class StoredSections {
      * @param attempts how many there were
      */
     public static Optional<Job> nextAttempt(Job job, Job sent, int attempts, JobResult result) {
+        if (job.task() instanceof JoinTask && job.scope() instanceof Scope.Shares all) {
+            return attempts == 1 ? withAllNames(all, result).map(job::on) : Optional.empty();
+        }
         if (!(sent.scope() instanceof Scope.Partitions asked)
                 || asked.stored().naming() == Naming.ALL) {
             return Optional.empty();
@@ -73,6 +77,24 @@ public final class StoredSections {
                 ((Scope.Partitions) job.scope()).stored().onDemand().orElseThrow();
         return sections.namesAfter(asked, attempts, result)
                 .map(names -> job.on(new Scope.Partitions(asked.numbers(), names)));
+    }
+
+    /** A join counts a stored section twice if a live-store has read it, so it must run again. */
+    private static Optional<Scope> withAllNames(Scope.Shares join, JobResult result) {
+        List<SourceFragments> named = new ArrayList<>();
+        boolean readStored = false;
+        for (SourceFragments share : join.shares()) {
+            Scope source = share.source();
+            if (source instanceof Scope.Partitions scope && scope.stored().onDemand().isPresent()) {
+                StoredSections sections = scope.stored().onDemand().orElseThrow();
+                if (result.sections().orElse(List.of()).stream().anyMatch(sections.stored)) {
+                    readStored = true;
+                    source = new Scope.Partitions(scope.numbers(), sections.all.get());
+                }
+            }
+            named.add(new SourceFragments(share.tenant(), source, share.times(), share.traces()));
+        }
+        return readStored ? Optional.of(new Scope.Shares(named)) : Optional.empty();
     }
 
     private Optional<StoredBlocks> namesAfter(

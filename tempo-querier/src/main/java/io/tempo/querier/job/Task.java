@@ -6,6 +6,7 @@ import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.jobs.SpanPlace;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.otlp.TraceCombiner;
@@ -21,7 +22,7 @@ import java.util.function.Supplier;
  * @param <A> the type of its answer
  */
 public sealed interface Task<A extends Answer>
-        permits Task.OfTables, Task.OfTraces, Task.OfParts, RowsTask {
+        permits Task.OfTables, Task.OfTraces, Task.OfParts, RowsTask, JoinTask {
 
     /** The answer in the result of a job with this task. */
     // A job's result has the answer of its own task.
@@ -139,11 +140,19 @@ public sealed interface Task<A extends Answer>
      *
      * @param targets only traces with a fragment in one of so many first sources are wanted
      * @param maxParts the answer is cut, and says so, at this many fragments
+     * @param range only traces with such a hash are wanted. Version 0.8 returns others too
      */
-    record FindSplit(int targets, int maxParts) implements OfParts<Answer.Ids> {
+    record FindSplit(int targets, int maxParts, HashRange range) implements OfParts<Answer.Ids> {
 
         /** Asks each source only for the traces of its share. Version 0.5 finds none. */
-        public static final FindSplit PARTS = new FindSplit(0, 0);
+        public static FindSplit lookupIn(HashRange range) {
+            return new FindSplit(0, 0, range);
+        }
+
+        /** Whether it is a {@link #lookupIn lookup}. */
+        public boolean isLookup() {
+            return targets == 0;
+        }
 
         /** Why an answer is partial that has reached a limit of fragments. */
         public static String tooMany(long maxParts) {
@@ -152,8 +161,16 @@ public sealed interface Task<A extends Answer>
         }
     }
 
-    /** Asks a live-store for the times of its spans, and perhaps for the ids of its traces. */
-    record ListRecent(boolean withIds) implements OfParts<Answer.Ids> {}
+    /**
+     * Asks a live-store for the times of its spans, and perhaps for more.
+     *
+     * @param idsIn if present, the ids of its traces in this range. Version 0.8 returns all
+     * @param withRanges whether to measure the hash ranges of its traces. Version 0.8 does not
+     */
+    record ListRecent(Optional<HashRange> idsIn, boolean withRanges) implements OfParts<Answer.Ids> {
+        public static final ListRecent TIMES = new ListRecent(Optional.empty(), false);
+        public static final ListRecent RANGES = new ListRecent(Optional.empty(), true);
+    }
 
     /**
      * Asks a live-store for all its spans of some traces. If these are too many, the answer has

@@ -24,17 +24,20 @@ import io.tempo.core.search.TypedValue;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.PartialSeries;
-import io.tempo.querier.diagnosis.count.RowsResult;
+import io.tempo.querier.diagnosis.count.JoinCodec;
+import io.tempo.querier.diagnosis.count.RowsResultCodec;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Positions;
+import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TraceOutline;
 import io.tempo.querier.job.TraceLocation;
+import io.tempo.querier.remote.v08.LegacyRows;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -50,7 +53,7 @@ final class AnswerCodec {
     private AnswerCodec() {}
 
     /** A result as message, its job's id not set. */
-    static JobDone.Builder encode(JobResult result) {
+    static JobDone.Builder encode(JobResult result, Job job) {
         JobWork work = result.work();
         JobDone.Builder done =
                 JobDone.newBuilder()
@@ -78,7 +81,8 @@ final class AnswerCodec {
             }
             case Answer.Series series ->
                     done.setSeries(ByteString.copyFrom(series.series().toBytes()));
-            case Answer.Rows rows -> done.setRows(ByteString.copyFrom(rows.rows().toBytes()));
+            case Answer.Rows rows -> done.setRowsResult(RowsResultCodec.encode(((RowsTask) job.task()).question(), rows.rows()));
+            case Answer.Joined joined -> done.setJoinResult(JoinCodec.encode(joined.result()));
             case Answer.Ids ids -> done.setIds(SplitCodec.encode(ids));
             case Answer.Places places -> done.setPlaces(places(places));
             case Answer.Spans spans -> done.setSpans(spans(spans));
@@ -224,7 +228,8 @@ final class AnswerCodec {
                 yield new Answer.Series(
                         PartialSeries.fromBytes(task.plan(), done.getSeries().toByteArray()));
             }
-            case ROWS -> rows(done.getRows());
+            case ROWS_RESULT, ROWS -> rows(done);
+            case JOIN_RESULT -> joined(done);
             case IDS -> SplitCodec.decode(done.getIds());
             case PLACES -> places(done.getPlaces());
             case SPANS -> spans(done.getSpans());
@@ -238,11 +243,22 @@ final class AnswerCodec {
         };
     }
 
-    private static Answer.Rows rows(ByteString bytes) {
+    private static Answer.Rows rows(JobDone done) {
         try {
-            return new Answer.Rows(RowsResult.fromBytes(bytes.asReadOnlyByteBuffer()));
+            return new Answer.Rows(
+                    done.hasRows()
+                            ? LegacyRows.readResult(done.getRows())
+                            : RowsResultCodec.decode(done.getRowsResult()));
         } catch (IOException e) {
             throw new IllegalArgumentException("rows that cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    private static Answer.Joined joined(JobDone done) {
+        try {
+            return new Answer.Joined(JoinCodec.decode(done.getJoinResult()));
+        } catch (IOException e) {
+            throw new IllegalArgumentException("a join that cannot be read: " + e.getMessage(), e);
         }
     }
 

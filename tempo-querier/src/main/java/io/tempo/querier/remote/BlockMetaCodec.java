@@ -8,6 +8,7 @@ import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.jobs.BlockMetaMessage;
 import io.tempo.core.jobs.JobMessage;
+import io.tempo.core.model.HashRange;
 
 import java.time.Instant;
 import java.util.List;
@@ -15,7 +16,8 @@ import java.util.UUID;
 
 /**
  * Metas of blocks in the messages of jobs: a query may take hundreds of them to queriers. Lists of
- * dedicated columns, which are most of a meta and hardly ever differ, are sent once a job.
+ * dedicated columns, which are most of a meta and hardly ever differ, are sent once a job. The
+ * hash range is not sent: the query-frontend has applied it.
  */
 final class BlockMetaCodec {
 
@@ -91,7 +93,8 @@ final class BlockMetaCodec {
                 meta.getReplicationFactor(),
                 List.of(),
                 meta.getBloomChecksumsList(),
-                meta.getLatestStartNanos());
+                meta.getLatestStartNanos(),
+                HashRange.ALL);
     }
 
     private static Instant time(long seconds, int nanos) {

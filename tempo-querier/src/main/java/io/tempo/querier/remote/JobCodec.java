@@ -25,8 +25,10 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.SeriesEncoding;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.diagnosis.count.RowsQuery;
+import io.tempo.querier.diagnosis.count.JoinCodec;
+import io.tempo.querier.diagnosis.count.RowsQueryCodec;
 import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.Positions;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
@@ -37,6 +39,7 @@ import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.remote.v08.LegacyRows;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -61,7 +64,8 @@ final class JobCodec {
         switch (job.task()) {
             case SearchTask task -> message.setSearch(search(task));
             case SeriesTask task -> message.setSeries(series(task));
-            case RowsTask task -> message.setRows(ByteString.copyFrom(task.question().toBytes()));
+            case RowsTask task -> message.setRowsQuery(task.message());
+            case JoinTask task -> message.setJoinQuery(JoinCodec.encode(task.query()));
             case TagNamesTask task -> message.setNames(names(task));
             case TagValuesTask task -> message.setValues(values(task));
             case Task.OfParts<?> _ -> message.setFind(FindTracesMessage.getDefaultInstance());
@@ -155,9 +159,19 @@ final class JobCodec {
                 .build();
     }
 
-    private static RowsTask rows(ByteString bytes) {
+    private static RowsTask rows(JobMessage job) {
         try {
-            return new RowsTask(RowsQuery.fromBytes(bytes.asReadOnlyByteBuffer()));
+            return new RowsTask(
+                    RowsQueryCodec.decode(
+                            job.hasRows() ? LegacyRows.readQuery(job.getRows()) : job.getRowsQuery()));
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    private static JoinTask join(JobMessage job) {
+        try {
+            return new JoinTask(JoinCodec.decode(job.getJoinQuery()));
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
@@ -209,7 +223,8 @@ final class JobCodec {
         return switch (message.getTaskCase()) {
             case SEARCH -> search(message.getSearch());
             case SERIES -> series(message.getSeries());
-            case ROWS -> rows(message.getRows());
+            case ROWS_QUERY, ROWS -> rows(message);
+            case JOIN_QUERY -> join(message);
             case NAMES -> names(message.getNames());
             case VALUES -> values(message.getValues());
             case FIND ->
@@ -231,7 +246,7 @@ final class JobCodec {
             }
             case TASK_NOT_SET ->
                     throw new IllegalArgumentException(
-                            "its task is unknown; expected a query-frontend of the same version");
+                            "its task is unknown; expected a sender of this or the previous release");
         };
     }
 

@@ -10,11 +10,13 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
+import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.SplitJobException;
+import io.tempo.querier.remote.v08.LegacyRows;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,9 +52,12 @@ record JobExecution(int maxMessageBytes) {
             return failure(JobFailureKind.LOST, "the job could not be read: " + t);
         }
         try {
+            JobResult result = work.run(job, control);
             JobDone.Builder done =
-                    AnswerCodec.encode(work.run(job, control))
-                            .setPartitions(job.scope().partitionCount());
+                    AnswerCodec.encode(result, job).setPartitions(job.scope().partitionCount());
+            if (message.hasRows()) {
+                done.setRows(LegacyRows.writeResult(((Answer.Rows) result.answer()).rows()));
+            }
             int bytes = done.buildPartial().getSerializedSize();
             return bytes <= maxMessageBytes
                     ? RecentJobOutcome.newBuilder().setDone(done)

@@ -25,6 +25,7 @@ import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.StoredSections;
+import io.tempo.querier.remote.v08.LegacyRows;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -245,7 +246,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                                     JobGiven.newBuilder()
                                             .setId(id)
                                             .setFloorNanos(job.assignment.control().floorNanos())
-                                            .setJob(JobCodec.encode(job.sent)))
+                                            .setJob(LegacyRows.encodeFor(features, JobCodec.encode(job.sent))))
                             .build();
             int bytes = message.getSerializedSize();
             if (bytes > maxJobBytes) {

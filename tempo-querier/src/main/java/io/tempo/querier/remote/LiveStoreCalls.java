@@ -10,6 +10,7 @@ import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
@@ -104,7 +105,7 @@ final class LiveStoreCalls implements AutoCloseable {
 
     private Duration timeout() {
         return switch (job.task()) {
-            case Task.OfTables<?> _, Task.OfParts<?> _, RowsTask _ -> client.config().search().queryTimeout();
+            case Task.OfTables<?> _, Task.OfParts<?> _, RowsTask _, JoinTask _ -> client.config().search().queryTimeout();
             case Task.OfTraces<?> task -> client.config().traceById().queryTimeout();
         };
     }

@@ -21,6 +21,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
+import io.tempo.querier.remote.v08.LegacyRows;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -184,7 +185,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
                             RecentJobsGrpc.RecentJobsFutureStub.class);
             stubs.put(member.address(), stub);
         }
-        return stub.run(message);
+        return LegacyRows.call(member.address(), message, stub::run);
     }
 
     /** A live-store has answered. */

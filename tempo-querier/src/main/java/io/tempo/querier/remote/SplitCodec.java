@@ -7,11 +7,13 @@ import io.tempo.core.jobs.IdsAnswer;
 import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.jobs.SplitMessage;
 import io.tempo.core.jobs.Window;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceFragments;
@@ -42,12 +44,16 @@ final class SplitCodec {
                         .setSampleTo(1);
         switch (job.task()) {
             case Task.FindSplit find ->
-                    split.getFindSplitBuilder()
+                    split.setHashRange(find.range().toText())
+                            .getFindSplitBuilder()
                             .setTargets(find.targets())
                             .setMaxParts(find.maxParts());
-            case Task.ListRecent list -> split.setListRecent(list.withIds());
+            case Task.ListRecent list ->
+                    split.setListRecent(list.idsIn().isPresent())
+                            .setHashRange(list.idsIn().map(HashRange::toText).orElse(""))
+                            .setWithRanges(list.withRanges());
             case Task.ReadRecent read -> split.setReadRecent(bytes(read.ids()));
-            case Task.OfTables<?> _, Task.OfTraces<?> _, RowsTask _ -> {}
+            case Task.OfTables<?> _, Task.OfTraces<?> _, RowsTask _, JoinTask _ -> {}
         }
         if (job.scope() instanceof Scope.Shares all) {
             for (SourceFragments share : all.shares()) {
@@ -66,13 +72,18 @@ final class SplitCodec {
     /** Completes the job that the rest of a message is. */
     static Job decode(JobMessage message, Job plain) {
         SplitMessage split = message.getSplit();
+        HashRange range = HashRange.ofText(split.getHashRange());
         Task<?> task =
                 switch (split.getTaskCase()) {
                     case FIND_SPLIT ->
                             new Task.FindSplit(
                                     split.getFindSplit().getTargets(),
-                                    split.getFindSplit().getMaxParts());
-                    case LIST_RECENT -> new Task.ListRecent(split.getListRecent());
+                                    split.getFindSplit().getMaxParts(),
+                                    range);
+                    case LIST_RECENT ->
+                            new Task.ListRecent(
+                                    Optional.of(range).filter(_ -> split.getListRecent()),
+                                    split.getWithRanges());
                     case READ_RECENT -> new Task.ReadRecent(ids(split.getReadRecent()));
                     case TASK_NOT_SET -> plain.task();
                 };
@@ -101,6 +112,7 @@ final class SplitCodec {
         IdsAnswer.Builder message = IdsAnswer.newBuilder();
         answer.bySource().forEach(ids -> message.addByPlace(bytes(ids)));
         answer.times().map(SplitCodec::window).ifPresent(message::setTimes);
+        answer.ranges().forEach(range -> message.addHashRanges(range.toText()));
         return message.build();
     }
 
@@ -109,7 +121,8 @@ final class SplitCodec {
                 message.getByPlaceList().stream().map(SplitCodec::ids).toList(),
                 message.hasTimes()
                         ? Optional.of(AnswerCodec.bounds(message.getTimes()))
-                        : Optional.empty());
+                        : Optional.empty(),
+                message.getHashRangesList().stream().map(HashRange::ofText).toList());
     }
 
     /** The result of a version that has ignored all of this, marked as incomplete. */

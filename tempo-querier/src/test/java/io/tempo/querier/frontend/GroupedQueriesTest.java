@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.storage.blocks.BlockList;
@@ -328,7 +329,8 @@ final class GroupedQueriesTest {
                             1,
                             List.of(),
                             List.of(),
-                            0));
+                            0,
+                            HashRange.ALL));
         }
         SearchTask task =
                 new SearchTask(

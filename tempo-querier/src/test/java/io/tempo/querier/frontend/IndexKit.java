@@ -29,6 +29,7 @@ import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.Querier;
 import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.TestQueriers;
+import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobRunner;
 
 import java.io.ByteArrayOutputStream;
@@ -39,6 +40,7 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
@@ -62,6 +64,7 @@ public final class IndexKit {
     JobRunner liveStores;
     UnaryOperator<JobRunner> wire = UnaryOperator.identity();
     long resultCacheBytes;
+    Set<JobFeature> features = JobFeature.ALL;
 
     /** A query-frontend with a querier, whose caches are empty at first. */
     final class Server implements AutoCloseable {
@@ -94,7 +97,7 @@ public final class IndexKit {
                             metrics,
                             Clock.systemUTC());
             querier = new Querier(own, liveStores, scans, new IndexStore(own, 32 << 20), false);
-            workers = new LocalWorkers(queue, wire.apply(querier), 2, 2, 0);
+            workers = new LocalWorkers(queue, wire.apply(querier), 2, 2, 0, features);
         }
 
         @Override

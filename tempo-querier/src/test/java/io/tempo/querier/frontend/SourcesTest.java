@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.RecentData;
@@ -145,7 +146,8 @@ class SourcesTest {
                 1,
                 List.of(replaces),
                 List.of(),
-                0);
+                0,
+                HashRange.ALL);
     }
 
     @Test

@@ -228,7 +228,8 @@ final class WholeTraceProperties {
                                         job.task() instanceof Task.FindSplit find
                                                 ? new Job(
                                                         TENANT,
-                                                        new Task.FindSplit(find.targets(), 5),
+                                                        new Task.FindSplit(
+                                                                find.targets(), 5, find.range()),
                                                         job.scope())
                                                 : job,
                                         control);

@@ -64,7 +64,7 @@ final class JobExecutionTest {
                         .run(JOB.toBuilder().clearTask().build(), CONTROL, (job, control) -> null);
 
         assertThat(outcome.getFailed().getMessage())
-                .contains("same version")
+                .contains("previous release")
                 .doesNotContain("Exception");
     }
 

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.UUID;
 
 /** Spans in memory as a part of recent data. */
-public record MemoryPart(UUID blockId, SpanColumns columns) implements LivePart {
+public record MemoryPart(UUID blockId, SpanColumns columns) implements LivePart, LivePiece {
 
     @Override
     public long startNanos() {
@@ -50,7 +50,30 @@ public record MemoryPart(UUID blockId, SpanColumns columns) implements LivePart 
 
     @Override
     public List<LivePiece> pieces() {
-        throw new UnsupportedOperationException("no test asks this part for rows");
+        return List.of(this);
+    }
+
+    @Override
+    public long firstArrivalMillis() {
+        return 0;
+    }
+
+    @Override
+    public LivePiece startingBy(long nanos) {
+        return this;
+    }
+
+    @Override
+    public <T> T kept(Object key, Class<T> type) {
+        return null;
+    }
+
+    @Override
+    public void keep(Object key, Object value, long bytes) {}
+
+    @Override
+    public Object identity() {
+        return this;
     }
 
     @Override

@@ -130,7 +130,8 @@ final class SharedJobsTest extends LiveStoresFixture {
     @Test
     void anOlderVersionsAnswerForTheFirstPartitionDoesNotCountForAll() {
         JobDone older =
-                AnswerCodec.encode(new JobResult(new Answer.Places(List.of()), JobWork.NONE))
+                AnswerCodec.encode(
+                                new JobResult(new Answer.Places(List.of()), JobWork.NONE), jobOn(3))
                         .build();
         assertThat(AnswerCodec.decode(older, jobOn(3)).work()).isEqualTo(JobWork.NONE);
         assertThatThrownBy(() -> AnswerCodec.decode(older, jobOn(3, 4)))

@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.PeersConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.peers.Member;
 import io.tempo.core.peers.Roster;
@@ -138,7 +139,8 @@ class SpreadScansTest {
                         1,
                         List.of(),
                         List.of(),
-                        0);
+                        0,
+                        HashRange.ALL);
         return new Job(tenant, FrontendKit.search("{}", 1), new Scope.StoredBlock(meta, 0, 1));
     }
 

@@ -214,19 +214,6 @@ final class SplitOrders {
                                         .isCloseTo((double) failed / ORDERS, withinPercentage(2)));
     }
 
-    /** The reason of each answer of the diagnosis that fails or says that it is partial. */
-    List<String> refusedPages(TempoClient frontend) throws IOException, InterruptedException {
-        List<String> reasons = new ArrayList<>();
-        for (String name : List.of("requests", "errors", "map", "changes")) {
-            var response = frontend.get(path(name));
-            if (response.statusCode() != 200) {
-                reasons.add(name + ": " + response.body().strip());
-            }
-            response.headers().firstValue("x-tempo-partial").ifPresent(reasons::add);
-        }
-        return reasons;
-    }
-
     private JsonNode page(TempoClient frontend, String name)
             throws IOException, InterruptedException {
         return frontend.json(path(name));

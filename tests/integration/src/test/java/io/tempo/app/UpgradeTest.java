@@ -136,14 +136,7 @@ final class UpgradeTest {
         FutureTask<Void> load = startLoad(receivers);
         for (Member member : members) {
             member.replace(newJar);
-            sent.getFirst().checkSpans(frontend.client);
-            // Between versions an answer of the diagnosis may be refused or partial, but never
-            // silently wrong.
-            List<String> refusals = sent.getFirst().refusedPages(frontend.client);
-            System.out.println("refused after " + member.home.getFileName() + ": " + refusals);
-            if (refusals.isEmpty()) {
-                sent.getFirst().checkPages(frontend.client);
-            }
+            checkAfter(member, frontend);
         }
         sending = false;
         // On a busy machine this takes longer than Eventually waits.
@@ -162,13 +155,20 @@ final class UpgradeTest {
 
         if (Boolean.getBoolean("upgrade.back")) {
             load = startLoad(receivers);
-            for (Member member : members.reversed()) {
+            // In the same order, so that each pair of versions meets the other way round.
+            for (Member member : members) {
                 member.replace(previousJar);
-                sent.getFirst().checkSpans(frontend.client);
+                checkAfter(member, frontend);
             }
             finish(load, frontend);
             System.out.println("went back; indexes are of the new version: " + areIndexesCurrent());
         }
+    }
+
+    private void checkAfter(Member replaced, Member frontend) throws Exception {
+        sent.getFirst().checkSpans(frontend.client);
+        sent.getFirst().checkPages(frontend.client);
+        System.out.println("the pages are right after " + replaced.home.getFileName());
     }
 
     private FutureTask<Void> startLoad(List<Member> receivers) throws InterruptedException {

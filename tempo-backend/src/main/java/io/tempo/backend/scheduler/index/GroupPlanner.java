@@ -2,11 +2,15 @@ package io.tempo.backend.scheduler.index;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
+import io.tempo.core.model.HashRange;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -18,8 +22,8 @@ import java.util.function.Predicate;
  * <p>New blocks are first put into small groups, which a full one later replaces. A file is deleted
  * with the first of its blocks, so small groups replace a full one again when that block expires.
  *
- * <p>An instance sees one day. It assumes nothing about its blocks but their order in time, so a
- * day may also be divided further, for example by the range of trace IDs.
+ * <p>An instance sees one day. If the day has so many blocks that each of several hash ranges fills
+ * a group within hours, groups keep to a range, so that a lookup by trace ID skips most of them.
  */
 final class GroupPlanner {
 
@@ -34,6 +38,12 @@ final class GroupPlanner {
 
     /** By default, an expired block and its group are deleted after this time. */
     private static final Duration SMALL_LIFETIME = Duration.ofHours(1);
+
+    /**
+     * A range must fill a full group within this time. A longer group would be of little use to a
+     * query over some hours, and its small groups would take long to fill.
+     */
+    private static final Duration FILL_TIME = Duration.ofHours(12);
 
     private final Set<UUID> inSmall = new HashSet<>();
     private final Set<UUID> inFull = new HashSet<>();
@@ -60,6 +70,35 @@ final class GroupPlanner {
      * @param isClosed whether the day has ended, so that no group waits for more blocks
      */
     List<BlockMeta> next(List<BlockMeta> large, Predicate<BlockMeta> isReady, boolean isClosed) {
+        int bits = rangeBits(large);
+        Map<HashRange, List<BlockMeta>> byRange = new LinkedHashMap<>();
+        for (BlockMeta block : large) {
+            byRange.computeIfAbsent(block.hashRange().nearestPart(bits), _ -> new ArrayList<>())
+                    .add(block);
+        }
+        return byRange.values().stream()
+                .map(ofRange -> nextIn(ofRange, isReady, isClosed))
+                .filter(group -> !group.isEmpty())
+                .findFirst()
+                .orElse(List.of());
+    }
+
+    /** Returns into how many ranges the day is divided, as a power of two. */
+    private static int rangeBits(List<BlockMeta> large) {
+        if (large.isEmpty()) {
+            return 0;
+        }
+        long seconds =
+                Duration.between(large.getFirst().endTime(), large.getLast().endTime()).toSeconds();
+        double inFillTime =
+                (double) large.size()
+                        * (double) FILL_TIME.toSeconds()
+                        / (double) Math.max(3600, seconds);
+        return Math.max(0, Math.getExponent(inFillTime / FULL_BLOCKS));
+    }
+
+    private List<BlockMeta> nextIn(
+            List<BlockMeta> large, Predicate<BlockMeta> isReady, boolean isClosed) {
         List<BlockMeta> waiting =
                 large.stream()
                         .filter(b -> b.size() <= MAX_BLOCK_BYTES && !inFull.contains(b.blockId()))

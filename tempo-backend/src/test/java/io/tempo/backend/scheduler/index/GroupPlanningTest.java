@@ -7,6 +7,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -25,6 +26,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -86,7 +88,8 @@ class GroupPlanningTest {
                         1,
                         List.of(),
                         List.of(),
-                        0));
+                        0,
+                        HashRange.ALL));
         return new IndexEntry(BlockStore.key(TENANT, id, IndexStore.BLOCK_INDEX), 1, List.of(id));
     }
 
@@ -147,6 +150,24 @@ class GroupPlanningTest {
                 .as("each block once")
                 .isLessThanOrEqualTo(live.size());
         assertThat(opened()).hasSizeLessThan(75);
+    }
+
+    @Test
+    void atAMillionSpansGroupsKeepToAHashRange() throws IOException {
+        addHistory(Duration.ofDays(1), Duration.ofSeconds(19));
+        live.replaceAll(
+                block ->
+                        block.withHashRange(
+                                HashRange.part(
+                                        1, 4, block.blockId().getLeastSignificantBits() % 16)));
+        Map<UUID, HashRange> ranges =
+                live.stream().collect(Collectors.toMap(BlockMeta::blockId, BlockMeta::hashRange));
+
+        work();
+
+        assertThat(catalog().dayFiles())
+                .hasSizeBetween(live.size() / 128, 80)
+                .allMatch(file -> file.blocks().stream().map(ranges::get).distinct().count() == 1);
     }
 
     @ParameterizedTest

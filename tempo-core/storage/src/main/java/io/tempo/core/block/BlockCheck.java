@@ -37,6 +37,7 @@ public final class BlockCheck {
     private TraceId last;
     private long traces;
     private long lacking;
+    private long outsideRange;
 
     private BlockCheck(BlockMeta meta, BlockSource source) {
         this.meta = meta;
@@ -136,6 +137,7 @@ public final class BlockCheck {
             TraceId id = table.traceId(trace);
             descending += last != null && id.compareTo(last) <= 0 ? 1 : 0;
             last = id;
+            outsideRange += meta.hashRange().contains(id) ? 0 : 1;
             int shard = BloomFilter.shardFor(id, meta.bloomShards());
             BloomShard filter = shard < bloom.size() ? bloom.get(shard) : null;
             lacking += filter != null && !filter.mayContain(id) ? 1 : 0;
@@ -168,6 +170,11 @@ public final class BlockCheck {
             damage.add(
                     "%smeta.json: says %d traces, data.parquet has %d"
                             .formatted(name, meta.totalObjects(), traces));
+        }
+        if (outsideRange > 0) {
+            damage.add(
+                    "%smeta.json: %d traces are outside its hashRange %s, so queries can miss them; remove that key"
+                            .formatted(name, outsideRange, meta.hashRange().toText()));
         }
         // Other writers may state one too many.
         if (meta.totalRecords() != rowGroups && meta.totalRecords() != rowGroups + 1) {

@@ -3,6 +3,7 @@ package io.tempo.core.block;
 import static java.util.Objects.requireNonNull;
 
 import com.github.benmanes.caffeine.cache.Interner;
+import io.tempo.core.model.HashRange;
 
 import java.time.Instant;
 import java.util.List;
@@ -30,6 +31,8 @@ import java.util.UUID;
  * @param bloomChecksums CRC-32C of each {@code bloom-n}; empty in blocks of Tempo and before 0.6
  * @param latestStartNanos when the last trace starts, in unix nanoseconds, if that is after {@code
  *     endTime}, as with a clock that is ahead; else 0, as in all blocks of Tempo and up to 0.6
+ * @param hashRange of its trace IDs, as its writer measured it; {@link HashRange#ALL} in blocks of
+ *     Tempo and up to 0.8. Queries rely on it, redactions never do
  */
 public record BlockMeta(
         String format,
@@ -47,7 +50,8 @@ public record BlockMeta(
         int replicationFactor,
         List<UUID> replaces,
         List<Integer> bloomChecksums,
-        long latestStartNanos) {
+        long latestStartNanos,
+        HashRange hashRange) {
 
     /** The time that stands for "none": the first of January of the year 1. */
     public static final Instant ZERO_TIME = Instant.parse("0001-01-01T00:00:00Z");
@@ -99,7 +103,8 @@ public record BlockMeta(
                 replicationFactor,
                 List.of(),
                 List.of(),
-                0);
+                0,
+                HashRange.ALL);
     }
 
     /**
@@ -153,15 +158,20 @@ public record BlockMeta(
 
     /** The same with another list of the blocks that it replaces. */
     public BlockMeta withReplaces(List<UUID> blocks) {
-        return with(blocks, bloomChecksums);
+        return with(blocks, bloomChecksums, hashRange);
     }
 
     /** The same without bloom checksums, like a block of Tempo. */
     public BlockMeta withoutBloomChecksums() {
-        return with(replaces, List.of());
+        return with(replaces, List.of(), hashRange);
     }
 
-    private BlockMeta with(List<UUID> blocks, List<Integer> checksums) {
+    /** The same with another hash range. */
+    public BlockMeta withHashRange(HashRange range) {
+        return with(replaces, bloomChecksums, range);
+    }
+
+    private BlockMeta with(List<UUID> blocks, List<Integer> checksums, HashRange range) {
         return new BlockMeta(
                 format,
                 blockId,
@@ -178,6 +188,7 @@ public record BlockMeta(
                 replicationFactor,
                 blocks,
                 checksums,
-                latestStartNanos);
+                latestStartNanos,
+                range);
     }
 }

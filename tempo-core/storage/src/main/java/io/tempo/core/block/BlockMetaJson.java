@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
+import io.tempo.core.model.HashRange;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -62,6 +63,9 @@ public final class BlockMetaJson {
         }
         if (meta.latestStartNanos() != 0) {
             node.put("latestStartNanos", meta.latestStartNanos());
+        }
+        if (!meta.hashRange().equals(HashRange.ALL)) {
+            node.put("hashRange", meta.hashRange().toText());
         }
         if (!meta.replaces().isEmpty()) {
             ArrayNode replaces = node.putArray("replaces");
@@ -119,7 +123,8 @@ public final class BlockMetaJson {
                 (int) number(node, "replicationFactor", Integer.MAX_VALUE),
                 replaces(node.path("replaces")),
                 node.path("bloomChecksums").valueStream().map(JsonNode::asInt).toList(),
-                number(node, "latestStartNanos", Long.MAX_VALUE));
+                number(node, "latestStartNanos", Long.MAX_VALUE),
+                HashRange.ofText(node.path("hashRange").asText()));
     }
 
     private static String format(JsonNode node) {

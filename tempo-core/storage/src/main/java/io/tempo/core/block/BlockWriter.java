@@ -223,7 +223,8 @@ public final class BlockWriter implements AutoCloseable {
                 lineage == null ? REPLICATION_FACTOR : lineage.replicationFactor(),
                 lineage == null ? List.of() : lineage.replaces(),
                 bloomChecksums,
-                lineage != null ? lineage.latestStartNanos() : startsAfterEnd ? latestStart : 0);
+                lineage != null ? lineage.latestStartNanos() : startsAfterEnd ? latestStart : 0,
+                written.hashRange(spec.tenantId()));
     }
 
     private Instant within(long unixNanos) {

@@ -1,6 +1,7 @@
 package io.tempo.core.block;
 
 import io.tempo.core.columns.TraceSummaries;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceId;
 
 import java.util.ArrayList;
@@ -88,6 +89,18 @@ final class WrittenTraces {
     /** Latest end of a trace in unix nanoseconds. */
     long endNanos() {
         return endNanos;
+    }
+
+    HashRange hashRange(String tenant) {
+        HashRange.Builder range = new HashRange.Builder(tenant);
+        for (int c = 0; c < ids.size(); c++) {
+            long[] chunk = ids.get(c);
+            int n = c == ids.size() - 1 ? inLastChunk : IDS_PER_CHUNK;
+            for (int i = 0; i < n; i++) {
+                range.add(chunk[2 * i], chunk[2 * i + 1]);
+            }
+        }
+        return range.build();
     }
 
     BlockIndex index() {

@@ -34,7 +34,7 @@ public final class Neighbours {
 
     /**
      * The blocks of {@code all} that are nearest to a block in time, nearest first. Blocks that it
-     * replaces are left out.
+     * replaces are left out, and so are those with a disjoint hash range.
      */
     public static List<BlockMeta> of(BlockMeta block, List<BlockMeta> all) {
         Bounds times = FragmentSource.timesOf(block);
@@ -43,6 +43,7 @@ public final class Neighbours {
         Iterator<BlockMeta> nearest =
                 all.stream()
                         .filter(other -> !own.contains(other.blockId()))
+                        .filter(other -> other.hashRange().overlaps(block.hashRange()))
                         .filter(
                                 other ->
                                         FragmentSource.areNeighbours(

@@ -2,6 +2,7 @@ package io.tempo.core.split;
 
 import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadGate;
@@ -62,6 +63,7 @@ public final class SplitFinder {
     private static final int CONCURRENT_READS = 32;
 
     private final List<SourceCursor> cursors = new ArrayList<>();
+    private final HashRange range;
     private final long maxFragments;
     private final ReadGate gate;
     private final BooleanSupplier cancelled;
@@ -171,7 +173,9 @@ public final class SplitFinder {
         }
     }
 
-    private SplitFinder(long maxFragments, ReadGate gate, BooleanSupplier cancelled) {
+    private SplitFinder(
+            HashRange range, long maxFragments, ReadGate gate, BooleanSupplier cancelled) {
+        this.range = range;
         this.maxFragments = maxFragments;
         this.gate = gate;
         this.cancelled = cancelled;
@@ -193,7 +197,19 @@ public final class SplitFinder {
             ReadGate gate,
             BooleanSupplier cancelled)
             throws IOException {
-        SplitFinder finder = new SplitFinder(maxFragments, gate, cancelled);
+        return find(sources, targets, HashRange.ALL, maxFragments, gate, cancelled);
+    }
+
+    /** As the other {@code find}, but returns and counts only the traces in a hash range. */
+    public static Found find(
+            List<FragmentSource> sources,
+            int targets,
+            HashRange range,
+            long maxFragments,
+            ReadGate gate,
+            BooleanSupplier cancelled)
+            throws IOException {
+        SplitFinder finder = new SplitFinder(range, maxFragments, gate, cancelled);
         for (int i = 0; i < sources.size(); i++) {
             finder.cursors.add(new SourceCursor(sources.get(i), i < targets));
         }
@@ -364,7 +380,8 @@ public final class SplitFinder {
                 });
     }
 
-    private void add(SourceCursor cursor, SourceCursor other, TraceIds traces) {
+    private void add(SourceCursor cursor, SourceCursor other, TraceIds shared) {
+        TraceIds traces = range.select(shared);
         if (traces.isEmpty() || !(cursor.isTarget || other.isTarget)) {
             return;
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.load.LoadShape;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.parquet.FileSummary;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;
@@ -99,6 +100,20 @@ class BlockCheckTest {
                 .contains(
                         GOLDEN + "meta.json: says 321 traces, data.parquet has 320",
                         GOLDEN + "meta.json: says 0 row groups, data.parquet has 1");
+    }
+
+    @Test
+    void reportsTracesOutsideTheHashRange() throws IOException {
+        MemoryBlock block = severalRowGroups(BlockVersion.VPARQUET5);
+        BlockMeta meta = BlockMetaJson.read(block.object("meta.json"), "meta.json");
+        HashRange range = meta.hashRange();
+        assertThat(BlockCheck.run(meta, block)).isEmpty();
+
+        HashRange narrower = new HashRange(range.seed(), range.min() + 1, range.max() - 1);
+        assertThat(BlockCheck.run(meta.withHashRange(narrower), block))
+                .singleElement()
+                .asString()
+                .contains("meta.json: 2 traces are outside its hashRange " + narrower.toText());
     }
 
     @Test

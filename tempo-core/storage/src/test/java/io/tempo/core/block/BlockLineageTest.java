@@ -2,6 +2,8 @@ package io.tempo.core.block;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tempo.core.model.HashRange;
+
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
@@ -57,6 +59,7 @@ class BlockLineageTest {
                 1,
                 replaces,
                 List.of(),
-                0);
+                0,
+                HashRange.ALL);
     }
 }

@@ -51,7 +51,7 @@ public final class TestBlocks {
     public static BlockMeta asTempoWrote(
             ObjectStore objects, BlockMeta block, int replicationFactor) throws IOException {
         ObjectNode json = BlockMetaJson.toJsonNode(block);
-        json.remove(List.of("bloomChecksums", "latestStartNanos"));
+        json.remove(List.of("bloomChecksums", "latestStartNanos", "hashRange"));
         json.put("replicationFactor", replicationFactor);
         BlockMeta meta = BlockMetaJson.fromJsonNode(json, "the meta");
         String folder = block.tenantId() + "/" + block.blockId() + "/";

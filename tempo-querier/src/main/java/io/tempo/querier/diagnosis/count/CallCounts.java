@@ -2,11 +2,11 @@ package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.counts.CountPlan;
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.BoundarySpan;
+import io.tempo.core.index.tracerows.Durations;
 import io.tempo.core.index.tracerows.SpanType;
 import io.tempo.core.index.tracerows.TraceRows;
+import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.SpanKind;
 
@@ -54,7 +54,7 @@ public final class CallCounts {
         return Collections.unmodifiableMap(groups);
     }
 
-    private Histogram of(Group group) {
+    private Histogram histogramOf(Group group) {
         return groups.computeIfAbsent(group, _ -> new Histogram());
     }
 
@@ -64,7 +64,11 @@ public final class CallCounts {
             other.groups.forEach(
                     (group, durations) ->
                             durations.forEach(
-                                    of(new Group(group.service, group.call, weight * group.weight))
+                                    histogramOf(
+                                                    new Group(
+                                                            group.service,
+                                                            group.call,
+                                                            weight * group.weight))
                                             ::add));
         }
     }
@@ -116,11 +120,11 @@ public final class CallCounts {
             SpanType type = rows.spanType(number);
             double each = weight * type.adjustedCount();
             if (type.call() != null) {
-                calls[number] = of(new Group(type.service(), type.call(), each));
+                calls[number] = histogramOf(new Group(type.service(), type.call(), each));
             }
             if (type.isEntry() && type.kind() != SpanKind.CLIENT) {
                 SpanType.Call none = new SpanType.Call("", "", type.outcome());
-                requests[number] = of(new Group(type.service(), none, each));
+                requests[number] = histogramOf(new Group(type.service(), none, each));
             }
         }
     }
@@ -207,7 +211,7 @@ public final class CallCounts {
                         parent.service(),
                         target.text(),
                         (parentIsWorse ? parent : child).outcome());
-        of(new Group(child.service(), call, weight * child.adjustedCount()))
+        histogramOf(new Group(child.service(), call, weight * child.adjustedCount()))
                 .add(span.duration(), 1);
     }
 
@@ -218,13 +222,13 @@ public final class CallCounts {
         SpanType type = span.type();
         SpanType.Call call = type.call();
         double each = weight * type.adjustedCount();
-        of(new Group(type.service(), call, -each)).add(span.duration(), 1);
+        histogramOf(new Group(type.service(), call, -each)).add(span.duration(), 1);
         // A proxy's single span stands for two calls: the one that it receives, and the one that it
         // makes. Both were just subtracted, so add the received one again.
         if (!call.parentService().isEmpty() && !call.parentService().equals(type.service())) {
             String proxy = new CallTarget(CallTarget.Kind.SERVICE, "", "").text();
             SpanType.Call answer = new SpanType.Call(call.parentService(), proxy, call.outcome());
-            of(new Group(type.service(), answer, each)).add(span.duration(), 1);
+            histogramOf(new Group(type.service(), answer, each)).add(span.duration(), 1);
         }
     }
 
@@ -233,30 +237,46 @@ public final class CallCounts {
         return groups.values().stream().mapToLong(one -> GROUP_BYTES + one.memoryBytes()).sum();
     }
 
-    void write(PageOutput out) {
-        out.writeVarint(groups.size());
+    /** Returns the message that sends these counts to another process. */
+    public RowsMessages.Calls toMessage() {
+        RowsMessages.Calls.Builder message = RowsMessages.Calls.newBuilder();
         groups.forEach(
                 (group, durations) -> {
-                    out.writeText(group.service);
-                    out.writeText(group.call.parentService());
-                    out.writeText(group.call.target());
-                    out.writeVarint(group.call.outcome().ordinal());
-                    out.writeDouble(group.weight);
-                    durations.write(out);
+                    var one =
+                            message.addGroupsBuilder()
+                                    .setService(group.service)
+                                    .setParentService(group.call.parentService())
+                                    .setTarget(group.call.target())
+                                    .setOutcome(group.call.outcome().ordinal())
+                                    .setWeight(group.weight);
+                    durations.forEach((bucket, count) -> one.addBuckets(bucket).addCounts(count));
                 });
+        return message.build();
     }
 
-    static CallCounts read(PageInput in) throws IOException {
+    /**
+     * Returns the counts of a message.
+     *
+     * @throws IOException if it is invalid
+     */
+    public static CallCounts of(RowsMessages.Calls message) throws IOException {
         CallCounts counts = new CallCounts();
         SpanOutcome[] outcomes = SpanOutcome.values();
-        for (int left = in.readCount(); left > 0; left--) {
-            String service = in.readText();
+        for (RowsMessages.Calls.Group one : message.getGroupsList()) {
+            int outcome = RowsQueryCodec.index(one.getOutcome(), outcomes.length, "span outcome");
             SpanType.Call call =
-                    new SpanType.Call(
-                            in.readText(),
-                            in.readText(),
-                            outcomes[in.readVarint(outcomes.length - 1)]);
-            counts.of(new Group(service, call, in.readDouble())).read(in);
+                    new SpanType.Call(one.getParentService(), one.getTarget(), outcomes[outcome]);
+            Histogram durations =
+                    counts.histogramOf(new Group(one.getService(), call, one.getWeight()));
+            if (one.getBucketsCount() != one.getCountsCount()) {
+                throw new IOException("expected one count for each duration bucket of a call");
+            }
+            for (int i = 0; i < one.getBucketsCount(); i++) {
+                durations.add(
+                        RowsQueryCodec.index(
+                                one.getBuckets(i), Durations.BUCKETS, "duration bucket"),
+                        one.getCounts(i));
+            }
         }
         return counts;
     }

@@ -1,9 +1,12 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.jobs.RowsMessages;
 
-import java.io.IOException;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * A number of requests or calls, which may be partly estimated.
@@ -53,12 +56,27 @@ public record Count(double value, double estimated) {
         return Math.round(value / (double) unit) * unit;
     }
 
-    void write(PageOutput out) {
-        out.writeDouble(value);
-        out.writeDouble(estimated);
+    /** Returns a message for each outcome, in the order of their ordinals. */
+    static List<RowsMessages.Count> toMessages(Map<Outcome, Count> counts) {
+        return Arrays.stream(Outcome.values())
+                .map(outcome -> counts.getOrDefault(outcome, NONE))
+                .map(
+                        count ->
+                                RowsMessages.Count.newBuilder()
+                                        .setValue(count.value)
+                                        .setEstimated(count.estimated)
+                                        .build())
+                .toList();
     }
 
-    static Count read(PageInput in) throws IOException {
-        return new Count(in.readDouble(), in.readDouble());
+    static Map<Outcome, Count> of(List<RowsMessages.Count> messages) {
+        Map<Outcome, Count> counts = new EnumMap<>(Outcome.class);
+        for (Outcome outcome : Outcome.values()) {
+            if (counts.size() < messages.size()) {
+                RowsMessages.Count count = messages.get(counts.size());
+                counts.put(outcome, new Count(count.getValue(), count.getEstimated()));
+            }
+        }
+        return counts;
     }
 }

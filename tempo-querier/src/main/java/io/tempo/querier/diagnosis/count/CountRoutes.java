@@ -1,6 +1,5 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.RouteCounter;
 import io.tempo.core.index.tracerows.SeriesList;
 
@@ -39,11 +38,5 @@ public record CountRoutes(SelectedTraces choice, int stepSeconds) implements Row
                 routes.add(counter.series());
             }
         }
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        choice.write(out);
-        out.writeVarint(stepSeconds);
     }
 }

@@ -1,9 +1,6 @@
 package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.counts.CountPlan;
-import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.BoundarySpan;
 import io.tempo.core.index.tracerows.SpanCounter;
 import io.tempo.core.index.tracerows.SpanRows;
@@ -108,21 +105,5 @@ public record CountSpans(
                 answer.fragments.add(BoundarySpan.ofParent(traces, row, chunk, span));
             }
         }
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        choice.write(out);
-        out.writeBytes(new CountTable(plan).toBytes());
-        out.writeByte(withCalls ? 1 : 0);
-        parents.write(out);
-    }
-
-    static CountSpans read(PageInput in) throws IOException {
-        return new CountSpans(
-                SelectedTraces.read(in),
-                RowsResult.readCountTable(in).plan(),
-                in.readByte() == 1,
-                KeyBloomFilter.read(in));
     }
 }

@@ -2,9 +2,6 @@ package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.counts.CountPlan;
-import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.PackedColumns;
 import io.tempo.core.model.TraceId;
 
@@ -93,25 +90,5 @@ public record CountTraces(
                 list.set(ID_HIGH, id.high()).set(ID_LOW, id.low());
             }
         }
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        choice.write(out);
-        out.writeBytes(new CountTable(plan).toBytes());
-        out.writeVarint(tests.size());
-        tests.forEach(out::writeText);
-        out.writeByte(withIds ? 1 : 0);
-        out.writeByte(withErrorDetails ? 1 : 0);
-    }
-
-    static CountTraces read(PageInput in) throws IOException {
-        SelectedTraces choice = SelectedTraces.read(in);
-        CountPlan plan = RowsResult.readCountTable(in).plan();
-        List<String> tests = new ArrayList<>();
-        for (int left = in.readCount(); left > 0; left--) {
-            tests.add(in.readText());
-        }
-        return new CountTraces(choice, plan, tests, in.readByte() == 1, in.readByte() == 1);
     }
 }

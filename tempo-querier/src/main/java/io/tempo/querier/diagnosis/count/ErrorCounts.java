@@ -10,12 +10,10 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.core.counts.Expansion;
 import io.tempo.core.counts.Stratum;
 import io.tempo.core.counts.Tally;
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.ErrorRow;
+import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.tempopb.TraceCause;
 
-import java.io.IOException;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -299,70 +297,68 @@ public final class ErrorCounts {
                 + (long) KEY_BYTES * (passedOn.size() + withoutCallees.size() + repeated.size());
     }
 
-    void write(PageOutput out) {
-        out.writeVarint(tallies.size());
+    /** Returns the message that sends these counts to another process. */
+    public RowsMessages.Errors toMessage() {
+        RowsMessages.Errors.Builder message =
+                RowsMessages.Errors.newBuilder()
+                        .addAllTotals(Count.toMessages(totals))
+                        .setTraces(traces)
+                        .setIsCut(isCut);
         tallies.forEach(
-                (key, tally) -> {
-                    write(key.error, out);
-                    out.writeByte(key.lacksCallee ? 1 : 0);
-                    tally.write(out);
-                });
-        for (Outcome outcome : Outcome.values()) {
-            totals.getOrDefault(outcome, Count.NONE).write(out);
-        }
-        for (Map<ErrorKey, Double> sums : List.of(passedOn, withoutCallees)) {
-            out.writeVarint(sums.size());
-            sums.forEach(
-                    (key, weight) -> {
-                        write(key, out);
-                        out.writeDouble(weight);
-                    });
-        }
-        out.writeVarint(repeated.size());
-        repeated.forEach(key -> write(key, out));
-        out.writeVarint(traces);
-        out.writeByte(isCut ? 1 : 0);
+                (key, tally) ->
+                        message.addTalliesBuilder()
+                                .setKey(toMessage(key.error))
+                                .setLacksCallee(key.lacksCallee)
+                                .setTally(tally.toMessage()));
+        passedOn.forEach(
+                (key, weight) ->
+                        message.addPassedOnBuilder().setKey(toMessage(key)).setWeight(weight));
+        withoutCallees.forEach(
+                (key, weight) ->
+                        message.addWithoutCalleesBuilder()
+                                .setKey(toMessage(key))
+                                .setWeight(weight));
+        repeated.forEach(key -> message.addWithSeveralMessages(toMessage(key)));
+        return message.build();
     }
 
-    private static void write(ErrorKey key, PageOutput out) {
-        Stream.of(
-                        key.service(),
-                        key.operation(),
-                        key.exceptionType(),
-                        key.code(),
-                        key.peer(),
-                        key.message())
-                .forEach(out::writeText);
+    private static RowsMessages.Errors.Key toMessage(ErrorKey key) {
+        return RowsMessages.Errors.Key.newBuilder()
+                .setService(key.service())
+                .setOperation(key.operation())
+                .setExceptionType(key.exceptionType())
+                .setCode(key.code())
+                .setPeer(key.peer())
+                .setMessage(key.message())
+                .build();
     }
 
-    static ErrorCounts read(PageInput in) throws IOException {
+    /** Returns the counts of a message. */
+    public static ErrorCounts of(RowsMessages.Errors message) {
         ErrorCounts counts = new ErrorCounts();
-        for (int left = in.readCount(); left > 0; left--) {
-            counts.tallies.put(new Key(readKey(in), in.readByte() == 1), ErrorTally.read(in));
+        for (RowsMessages.Errors.Entry entry : message.getTalliesList()) {
+            counts.tallies.put(
+                    new Key(keyOf(entry.getKey()), entry.getLacksCallee()),
+                    ErrorTally.of(entry.getTally()));
         }
-        for (Outcome outcome : Outcome.values()) {
-            counts.totals.put(outcome, Count.read(in));
-        }
-        for (Map<ErrorKey, Double> sums : List.of(counts.passedOn, counts.withoutCallees)) {
-            for (int left = in.readCount(); left > 0; left--) {
-                sums.put(readKey(in), in.readDouble());
-            }
-        }
-        for (int left = in.readCount(); left > 0; left--) {
-            counts.repeated.add(readKey(in));
-        }
-        counts.traces = in.readVarint();
-        counts.isCut = in.readByte() == 1;
+        counts.totals.putAll(Count.of(message.getTotalsList()));
+        message.getPassedOnList()
+                .forEach(one -> counts.passedOn.put(keyOf(one.getKey()), one.getWeight()));
+        message.getWithoutCalleesList()
+                .forEach(one -> counts.withoutCallees.put(keyOf(one.getKey()), one.getWeight()));
+        message.getWithSeveralMessagesList().forEach(key -> counts.repeated.add(keyOf(key)));
+        counts.traces = message.getTraces();
+        counts.isCut = message.getIsCut();
         return counts;
     }
 
-    private static ErrorKey readKey(PageInput in) throws IOException {
+    private static ErrorKey keyOf(RowsMessages.Errors.Key key) {
         return new ErrorKey(
-                in.readText(),
-                in.readText(),
-                in.readText(),
-                in.readText(),
-                in.readText(),
-                in.readText());
+                key.getService(),
+                key.getOperation(),
+                key.getExceptionType(),
+                key.getCode(),
+                key.getPeer(),
+                key.getMessage());
     }
 }

@@ -4,14 +4,12 @@ import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.Verdict;
 import io.tempo.core.counts.Expansion;
 import io.tempo.core.counts.Tally;
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.ErrorRow;
 import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.TraceCause;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -317,58 +315,66 @@ public final class ErrorTally {
         return bytes;
     }
 
-    void write(PageOutput out) {
-        out.writeBytes(fields.toByteArray());
-        Arrays.stream(Outcome.values()).forEach(outcome -> requests(outcome).write(out));
-        values.values().forEach(field -> field.write(out));
-        for (Map<Integer, double[]> sums : List.of(steps, complete)) {
-            out.writeVarint(sums.size());
-            sums.forEach(
-                    (step, both) -> {
-                        out.writeZigzag(step);
-                        out.writeDouble(both[0]);
-                        out.writeDouble(both[1]);
-                    });
-        }
-        out.writeVarint(examples.size());
+    RowsMessages.Tally toMessage() {
+        RowsMessages.Tally.Builder message =
+                RowsMessages.Tally.newBuilder()
+                        .setFields(fields)
+                        .addAllOutcomes(Count.toMessages(outcomes))
+                        .addAllSteps(toMessages(steps))
+                        .addAllComplete(toMessages(complete))
+                        .setTraces(traces)
+                        .setFirstEndMillis(firstEndMillis)
+                        .setLastEndMillis(lastEndMillis);
+        values.values().forEach(field -> message.addValues(field.toMessage()));
         for (Example example : examples) {
-            out.writeLong(example.trace.high());
-            out.writeLong(example.trace.low());
-            out.writeLong(example.spanId);
-            out.writeVarint(example.startMillis);
-            out.writeText(example.message);
-            out.writeInt(example.root);
+            message.addExamplesBuilder()
+                    .setTraceHigh(example.trace.high())
+                    .setTraceLow(example.trace.low())
+                    .setSpan(example.spanId)
+                    .setStartMillis(example.startMillis)
+                    .setMessage(example.message)
+                    .setRoot(example.root);
         }
-        out.writeVarint(traces);
-        out.writeVarint(firstEndMillis);
-        out.writeVarint(lastEndMillis);
+        return message.build();
     }
 
-    static ErrorTally read(PageInput in) throws IOException {
-        ErrorTally tally = new ErrorTally(TraceCause.parseFrom(in.readBytes()));
-        for (Outcome outcome : Outcome.values()) {
-            tally.outcomes.put(outcome, Count.read(in));
+    private static List<RowsMessages.Tally.Step> toMessages(Map<Integer, double[]> sums) {
+        return sums.entrySet().stream()
+                .map(
+                        step ->
+                                RowsMessages.Tally.Step.newBuilder()
+                                        .setStep(step.getKey())
+                                        .setRequests(step.getValue()[0])
+                                        .setStored(step.getValue()[1])
+                                        .build())
+                .toList();
+    }
+
+    static ErrorTally of(RowsMessages.Tally message) {
+        ErrorTally tally = new ErrorTally(message.getFields());
+        tally.outcomes.putAll(Count.of(message.getOutcomesList()));
+        Field[] fields = Field.values();
+        for (int field = 0; field < Math.min(fields.length, message.getValuesCount()); field++) {
+            tally.values.put(fields[field], ValueCounts.of(message.getValues(field)));
         }
-        for (ValueCounts field : tally.values.values()) {
-            field.read(in);
+        for (RowsMessages.Tally.Step step : message.getStepsList()) {
+            addTo(tally.steps, step.getStep(), step.getRequests(), step.getStored());
         }
-        for (Map<Integer, double[]> sums : List.of(tally.steps, tally.complete)) {
-            for (int left = in.readCount(); left > 0; left--) {
-                addTo(sums, (int) in.readZigzag(), in.readDouble(), in.readDouble());
-            }
+        for (RowsMessages.Tally.Step step : message.getCompleteList()) {
+            addTo(tally.complete, step.getStep(), step.getRequests(), step.getStored());
         }
-        for (int left = in.readCount(); left > 0; left--) {
+        for (RowsMessages.Tally.Example example : message.getExamplesList()) {
             tally.add(
                     new Example(
-                            new TraceId(in.readLong(), in.readLong()),
-                            in.readLong(),
-                            in.readVarint(),
-                            in.readText(),
-                            in.readInt()));
+                            new TraceId(example.getTraceHigh(), example.getTraceLow()),
+                            example.getSpan(),
+                            example.getStartMillis(),
+                            example.getMessage(),
+                            example.getRoot()));
         }
-        tally.traces = in.readVarint();
-        tally.firstEndMillis = in.readVarint();
-        tally.lastEndMillis = in.readVarint();
+        tally.traces = message.getTraces();
+        tally.firstEndMillis = message.getFirstEndMillis();
+        tally.lastEndMillis = message.getLastEndMillis();
         return tally;
     }
 }

@@ -2,7 +2,6 @@ package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.HashIndex;
 import io.tempo.core.index.tracerows.SpanRows;
 import io.tempo.core.index.tracerows.TraceRows;
@@ -61,12 +60,5 @@ public record FindSpanIds(TraceRange extent, HashIndex traces, HashIndex spans)
                 }
             }
         }
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        extent.write(out);
-        traces.write(out);
-        spans.write(out);
     }
 }

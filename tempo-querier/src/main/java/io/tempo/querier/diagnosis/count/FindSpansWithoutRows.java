@@ -1,7 +1,6 @@
 package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.counts.CountPlan;
-import io.tempo.core.index.file.PageOutput;
 
 /**
  * A query that finds out how much recent data is still slow to diagnose. A diagnosis counts
@@ -32,7 +31,4 @@ public record FindSpansWithoutRows() implements RowsQuery {
                                         .set(SPANS, piece.spanCount())
                                         .set(ARRIVAL, piece.firstArrivalMillis()));
     }
-
-    @Override
-    public void write(PageOutput out) {}
 }

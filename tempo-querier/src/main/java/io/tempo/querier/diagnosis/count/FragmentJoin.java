@@ -83,6 +83,11 @@ public final class FragmentJoin {
         lastFragment = Arrays.copyOf(last, keys.size());
     }
 
+    /** Returns the job results that were joined. */
+    public List<SourceRows> sources() {
+        return sources;
+    }
+
     /** Returns the number of traces. */
     public int size() {
         return keys.size();

@@ -1,10 +1,7 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.Durations;
 
-import java.io.IOException;
 import java.util.Arrays;
 
 /**
@@ -86,20 +83,5 @@ public final class Histogram {
 
     long memoryBytes() {
         return (long) Long.BYTES * (counts == null ? listed.length : counts.length);
-    }
-
-    void write(PageOutput out) {
-        forEach(
-                (bucket, count) -> {
-                    out.writeVarint(count);
-                    out.writeVarint(bucket);
-                });
-        out.writeVarint(0);
-    }
-
-    void read(PageInput in) throws IOException {
-        for (long count = in.readVarint(); count > 0; count = in.readVarint()) {
-            add(in.readVarint(Durations.BUCKETS - 1), count);
-        }
     }
 }

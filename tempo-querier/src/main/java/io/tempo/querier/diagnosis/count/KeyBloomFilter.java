@@ -1,10 +1,8 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.search.TraceOrder;
 
-import java.io.IOException;
 import java.util.Arrays;
 
 /**
@@ -14,6 +12,9 @@ import java.util.Arrays;
 public final class KeyBloomFilter {
     /** A filter that contains no key. */
     public static final KeyBloomFilter NONE = new KeyBloomFilter(0);
+
+    /** A filter that contains every key. */
+    static final KeyBloomFilter ALL = new KeyBloomFilter(new long[] {-1});
 
     private static final int KEYS_PER_WORD = 3;
 
@@ -55,16 +56,15 @@ public final class KeyBloomFilter {
         return (long) Long.BYTES * words.length;
     }
 
-    void write(PageOutput out) {
-        out.writeVarint(words.length);
-        Arrays.stream(words).forEach(out::writeLong);
+    RowsMessages.BloomFilter toMessage() {
+        RowsMessages.BloomFilter.Builder message = RowsMessages.BloomFilter.newBuilder();
+        Arrays.stream(words).forEach(message::addWords);
+        return message.build();
     }
 
-    static KeyBloomFilter read(PageInput in) throws IOException {
-        long[] words = new long[in.readCount()];
-        for (int word = 0; word < words.length; word++) {
-            words[word] = in.readLong();
-        }
+    static KeyBloomFilter of(RowsMessages.BloomFilter message) {
+        long[] words = new long[message.getWordsCount()];
+        Arrays.setAll(words, message::getWords);
         return new KeyBloomFilter(words);
     }
 }

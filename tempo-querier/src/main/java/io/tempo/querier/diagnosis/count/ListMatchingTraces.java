@@ -2,8 +2,6 @@ package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.ErrorRow;
 import io.tempo.core.index.tracerows.HashIndex;
 import io.tempo.core.index.tracerows.SpanRows;
@@ -206,24 +204,6 @@ public record ListMatchingTraces(
         return (test != Test.FAILED_OPERATION || type.hasError())
                 && wanted.find(hashOf(type.service(), test == Test.SERVICE ? "" : type.operation()))
                         >= 0;
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        choice.write(out);
-        out.writeVarint(test.ordinal());
-        wanted.write(out);
-        excluded.write(out);
-        out.writeVarint(limit);
-    }
-
-    static ListMatchingTraces read(PageInput in) throws IOException {
-        return new ListMatchingTraces(
-                SelectedTraces.read(in),
-                Test.values()[in.readVarint(Test.values().length - 1)],
-                HashIndex.read(in),
-                HashIndex.read(in),
-                in.readVarint(Integer.MAX_VALUE));
     }
 
     private BitSet passingTypes(TraceRows traces) {

@@ -1,6 +1,5 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.BoundarySpan;
 import io.tempo.core.index.tracerows.TraceRows;
 import io.tempo.core.traceql.SpanKind;
@@ -60,11 +59,5 @@ public record ListOrphans(TraceRange extent, boolean withRoots) implements RowsQ
                 }
             }
         }
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        extent.write(out);
-        out.writeByte(withRoots ? 1 : 0);
     }
 }

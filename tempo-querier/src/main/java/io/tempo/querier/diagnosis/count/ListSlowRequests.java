@@ -1,7 +1,5 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.RouteCounter;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.RouteWalk;
@@ -12,7 +10,6 @@ import io.tempo.core.index.tracerows.TraceRows;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -140,25 +137,5 @@ public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> sl
                 span = walk.slowestSpan(series);
             }
         }
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        choice.write(out);
-        out.writeVarint(slowBuckets.size());
-        slowBuckets.forEach(
-                (key, bucket) -> {
-                    key.write(out);
-                    out.writeVarint(bucket);
-                });
-    }
-
-    static ListSlowRequests read(PageInput in) throws IOException {
-        SelectedTraces choice = SelectedTraces.read(in);
-        Map<SeriesKey, Integer> buckets = new HashMap<>();
-        for (int left = in.readCount(); left > 0; left--) {
-            buckets.put(SeriesKey.read(in), in.readVarint(RouteSeries.BUCKETS));
-        }
-        return new ListSlowRequests(choice, buckets);
     }
 }

@@ -5,6 +5,7 @@ import io.tempo.core.index.tracerows.PackedColumns;
 import io.tempo.core.search.TraceOrder;
 
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Tells which traces may be stored in several blocks. Such a trace has an <em>orphan</em>: a span
@@ -14,7 +15,8 @@ import java.util.List;
  * @param traces the traces that have an orphan, by the hash of their id and tenant
  * @param withErrors those of the traces that have an error in the same block as an orphan
  * @param parents the missing parents of the orphans, by their {@link #keyOf key}
- * @param haveRandomIds whether nearly all orphans come from blocks with {@linkplain
+ * @param count the number of orphans
+ * @param withRandomIds how many of them come from blocks with {@linkplain
  *     CountedRowGroup#hasRandomIds random trace ids}
  * @param repeats how many roots and orphans occur more than once, as when spans were sent twice; 0
  *     unless roots were listed too
@@ -23,7 +25,8 @@ public record OrphanSpans(
         KeyBloomFilter traces,
         KeyBloomFilter withErrors,
         KeyBloomFilter parents,
-        boolean haveRandomIds,
+        int count,
+        int withRandomIds,
         int repeats) {
     /** Builds the Bloom filters from the result lists of all {@link ListOrphans} jobs. */
     public static OrphanSpans of(List<PackedColumns> lists) {
@@ -54,10 +57,106 @@ public record OrphanSpans(
                         new KeyBloomFilter(all),
                         new KeyBloomFilter(failing),
                         new KeyBloomFilter(all),
-                        random > 1000 && random > 0.99 * all,
+                        all,
+                        random,
                         repeats);
         lists.forEach(orphans::add);
         return orphans;
+    }
+
+    /**
+     * Returns the orphans of several groups of sources together. Its filters contain every key, so
+     * a query that has them must be {@linkplain #narrow narrowed} for each group.
+     */
+    public static OrphanSpans ofGroups(List<OrphanSpans> groups) {
+        int count = groups.stream().mapToInt(OrphanSpans::count).sum();
+        KeyBloomFilter any = count == 0 ? KeyBloomFilter.NONE : KeyBloomFilter.ALL;
+        return new OrphanSpans(
+                any,
+                any,
+                any,
+                count,
+                groups.stream().mapToInt(OrphanSpans::withRandomIds).sum(),
+                groups.stream().mapToInt(OrphanSpans::repeats).sum());
+    }
+
+    /** Returns whether nearly all orphans come from blocks with random trace ids. */
+    public boolean haveRandomIds() {
+        return withRandomIds > 1000 && withRandomIds > 0.99 * count;
+    }
+
+    /** Returns the query that reads the fragments of these traces. */
+    public ReadFragments fragmentsIn(TraceRange extent) {
+        return new ReadFragments(extent, traces, withErrors, parents);
+    }
+
+    /** Returns a query {@linkplain #ofGroups on all groups} for the group with these orphans. */
+    public RowsQuery narrow(RowsQuery query) {
+        return switch (query) {
+            case CountRoutes count -> new CountRoutes(narrow(count.choice()), count.stepSeconds());
+            case ListSlowRequests list ->
+                    new ListSlowRequests(narrow(list.choice()), list.slowBuckets());
+            case CountTraces count ->
+                    new CountTraces(
+                            narrow(count.choice()),
+                            count.plan(),
+                            count.tests(),
+                            count.withIds(),
+                            count.withErrorDetails());
+            case CountSpans count -> narrow(count);
+            case SampleCallTrees sample ->
+                    new SampleCallTrees(
+                            narrow(sample.choice()), sample.rates(), narrow(sample.split()));
+            case ListMatchingTraces list ->
+                    new ListMatchingTraces(
+                            narrow(list.choice()),
+                            list.test(),
+                            list.wanted(),
+                            list.excluded(),
+                            list.limit());
+            case FindSpansWithoutRows _,
+                    ListOrphans _,
+                    ReadFragments _,
+                    SumStoredCounts _,
+                    FindSpanIds _ ->
+                    query;
+        };
+    }
+
+    /** As {@link #narrow(RowsQuery)}. */
+    public CountSpans narrow(CountSpans count) {
+        return new CountSpans(
+                narrow(count.choice()),
+                count.plan(),
+                count.withCalls(),
+                count.parents().isEmpty() ? KeyBloomFilter.NONE : parents);
+    }
+
+    private SelectedTraces narrow(SelectedTraces choice) {
+        return choice.split().isEmpty()
+                ? choice
+                : new SelectedTraces(
+                        choice.extent(),
+                        choice.filter(),
+                        traces,
+                        narrow(choice.selected()),
+                        choice.splitWeight());
+    }
+
+    /** Returns a selection for a join of this group, whose {@link #fragmentsIn} has the filters. */
+    public SelectedTraces selectionOfJoin(SelectedTraces choice) {
+        return new SelectedTraces(
+                choice.extent(),
+                choice.filter(),
+                KeyBloomFilter.NONE,
+                narrow(choice.selected()),
+                choice.splitWeight());
+    }
+
+    /** Returns the keys of those traces that may be split in this group. */
+    public HashIndex narrow(HashIndex keys) {
+        return HashIndex.of(
+                IntStream.range(0, keys.size()).mapToLong(keys::hash).filter(traces::mayHave));
     }
 
     private void add(PackedColumns list) {

@@ -1,6 +1,5 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.BoundarySpan;
 import io.tempo.core.index.tracerows.SpanRows;
 import io.tempo.core.index.tracerows.TraceRows;
@@ -54,13 +53,5 @@ public record ReadFragments(
                         }
                     });
         }
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        extent.write(out);
-        split.write(out);
-        withErrors.write(out);
-        parents.write(out);
     }
 }

@@ -1,10 +1,6 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
-
 import java.io.IOException;
-import java.nio.ByteBuffer;
 
 /**
  * One step of a diagnosis, such as counting errors or drawing a sample, which jobs run on each row
@@ -28,25 +24,4 @@ public sealed interface RowsQuery
 
     /** Runs this query on one row group, and adds what it finds to the job's result. */
     void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException;
-
-    /** Writes the fields of this query, for {@link #toBytes}. */
-    void write(PageOutput out);
-
-    /** Serializes this query, to send it to another process. */
-    default byte[] toBytes() {
-        PageOutput out = new PageOutput();
-        out.writeText(RowsQueryType.of(this).wireName());
-        write(out);
-        return out.toByteArray();
-    }
-
-    /**
-     * Reads what {@link #toBytes} wrote.
-     *
-     * @throws IOException if the bytes are not a valid query
-     */
-    static RowsQuery fromBytes(ByteBuffer bytes) throws IOException {
-        PageInput in = new PageInput(bytes);
-        return RowsQueryType.named(in.readText()).reader().read(in);
-    }
 }

@@ -2,16 +2,11 @@ package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.counts.CountPlan;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.PackedColumns;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SeriesList;
 import io.tempo.core.index.tracerows.SpanRows;
 import io.tempo.core.index.tracerows.TraceRows;
-
-import java.io.IOException;
-import java.nio.ByteBuffer;
 
 /**
  * The result of one job of a {@link RowsQuery}. Each kind of query fills some of the fields and
@@ -31,7 +26,7 @@ public record RowsResult(
         TraceRows fragments,
         SpanRows spans,
         PackedColumns list) {
-    private static final int LIST_COLUMNS = 6;
+    static final int LIST_COLUMNS = 6;
 
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
@@ -43,42 +38,6 @@ public record RowsResult(
                 + fragments.memoryBytes()
                 + spans.memoryBytes()
                 + list.memoryBytes();
-    }
-
-    /** Serializes this result, to send it to another process. */
-    public byte[] toBytes() {
-        PageOutput out = new PageOutput();
-        out.writeBytes(countTable.toBytes());
-        errors.write(out);
-        calls.write(out);
-        strata.write(out);
-        routes.write(out);
-        fragments.write(out);
-        spans.write(out);
-        list.write(out);
-        return out.toByteArray();
-    }
-
-    /**
-     * Reads what {@link #toBytes} wrote.
-     *
-     * @throws IOException if the bytes are not a valid result
-     */
-    public static RowsResult fromBytes(ByteBuffer bytes) throws IOException {
-        PageInput in = new PageInput(bytes);
-        return new RowsResult(
-                readCountTable(in),
-                ErrorCounts.read(in),
-                CallCounts.read(in),
-                StratumSizes.read(in),
-                RouteSeries.read(in),
-                TraceRows.read(in),
-                SpanRows.read(in),
-                PackedColumns.read(in, LIST_COLUMNS));
-    }
-
-    static CountTable readCountTable(PageInput in) throws IOException {
-        return CountTable.fromBytes(in.readSlice());
     }
 
     /** Collects the result of a job while it reads its row groups. Not thread-safe. */

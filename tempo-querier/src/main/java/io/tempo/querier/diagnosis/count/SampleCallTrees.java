@@ -1,7 +1,6 @@
 package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.HashIndex;
 import io.tempo.core.index.tracerows.SpanRows;
 import io.tempo.core.index.tracerows.TraceRows;
@@ -93,12 +92,5 @@ public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIn
                         answer.spans.copy(chunk, span, type);
                     }
                 });
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        choice.write(out);
-        rates.write(out);
-        split.write(out);
     }
 }

@@ -1,11 +1,6 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
-
-import java.io.IOException;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.Map;
 
 /**
@@ -49,22 +44,5 @@ public record SamplingRates(Map<Long, Double> byStratum) {
     /** Returns the highest rate. A trace whose sampling hash is not below it is never sampled. */
     double highest() {
         return Collections.max(byStratum.values());
-    }
-
-    void write(PageOutput out) {
-        out.writeVarint(byStratum.size());
-        byStratum.forEach(
-                (stratum, rate) -> {
-                    out.writeZigzag(stratum);
-                    out.writeDouble(rate);
-                });
-    }
-
-    static SamplingRates read(PageInput in) throws IOException {
-        Map<Long, Double> rates = new HashMap<>();
-        for (int left = in.readCount(); left > 0; left--) {
-            rates.put(in.readZigzag(), in.readDouble());
-        }
-        return new SamplingRates(rates);
     }
 }

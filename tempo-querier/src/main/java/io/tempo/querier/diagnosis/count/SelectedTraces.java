@@ -1,7 +1,5 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.HashIndex;
 import io.tempo.core.index.tracerows.TraceRows;
 
@@ -34,6 +32,14 @@ public record SelectedTraces(
     /** Returns this selection for a shorter time range, which must lie within the current one. */
     public SelectedTraces during(long start, long end) {
         return new SelectedTraces(extent.during(start, end), filter, split, selected, splitWeight);
+    }
+
+    /**
+     * Returns the factor by which to scale up the count of split traces that pass the filter. It is
+     * above 1 if only a sample of them was read, or tested against the filter.
+     */
+    public double weightOfSplit() {
+        return splitWeight / extent.share();
     }
 
     /**
@@ -95,22 +101,5 @@ public record SelectedTraces(
             fragments.set(row, selects(rows.traces.hash(row) + source.salt()));
         }
         return rows;
-    }
-
-    void write(PageOutput out) {
-        extent.write(out);
-        out.writeText(filter);
-        split.write(out);
-        selected.write(out);
-        out.writeDouble(splitWeight);
-    }
-
-    static SelectedTraces read(PageInput in) throws IOException {
-        return new SelectedTraces(
-                TraceRange.read(in),
-                in.readText(),
-                KeyBloomFilter.read(in),
-                HashIndex.read(in),
-                in.readDouble());
     }
 }

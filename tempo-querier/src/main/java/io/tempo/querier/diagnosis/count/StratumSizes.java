@@ -1,13 +1,11 @@
 package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.cause.ErrorKey;
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.ErrorRow;
 import io.tempo.core.index.tracerows.HashIndex;
 import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.jobs.RowsMessages;
 
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -93,23 +91,19 @@ public final class StratumSizes {
         return strata.memoryBytes() + (long) Double.BYTES * traces.length;
     }
 
-    void write(PageOutput out) {
-        out.writeDouble(spans);
-        out.writeVarint(strata.size());
-        byStratum()
-                .forEach(
-                        (stratum, count) -> {
-                            out.writeZigzag(stratum);
-                            out.writeDouble(count);
-                        });
+    /** Returns the message that sends these counts to another process. */
+    public RowsMessages.Strata toMessage() {
+        return RowsMessages.Strata.newBuilder()
+                .setSpans(spans)
+                .addAllTraces(RowsQueryCodec.message(byStratum()))
+                .build();
     }
 
-    static StratumSizes read(PageInput in) throws IOException {
+    /** Returns the counts of a message. */
+    public static StratumSizes of(RowsMessages.Strata message) {
         StratumSizes counts = new StratumSizes();
-        counts.spans = in.readDouble();
-        for (int left = in.readCount(); left > 0; left--) {
-            counts.add(in.readZigzag(), in.readDouble());
-        }
+        counts.spans = message.getSpans();
+        message.getTracesList().forEach(one -> counts.add(one.getStratum(), one.getValue()));
         return counts;
     }
 }

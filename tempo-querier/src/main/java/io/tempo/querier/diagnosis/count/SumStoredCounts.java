@@ -1,8 +1,6 @@
 package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.counts.CountPlan;
-import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.file.PageOutput;
 
 import java.io.IOException;
 
@@ -19,10 +17,5 @@ public record SumStoredCounts(CountPlan plan) implements RowsQuery {
     @Override
     public void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException {
         source.addSums(answer.countTable(plan));
-    }
-
-    @Override
-    public void write(PageOutput out) {
-        out.writeBytes(new CountTable(plan).toBytes());
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.TraceRows;
 
 import java.io.IOException;
@@ -63,22 +61,5 @@ public record TraceRange(
 
     boolean has(TraceRows rows, int row) {
         return rows.overlaps(row, startSecond, endSecond);
-    }
-
-    void write(PageOutput out) {
-        out.writeVarint(startSecond);
-        out.writeVarint(endSecond);
-        out.writeVarint(reachSeconds);
-        out.writeDouble(share);
-        out.writeByte(onlyErrors ? 1 : 0);
-    }
-
-    static TraceRange read(PageInput in) throws IOException {
-        return new TraceRange(
-                in.readVarint(),
-                in.readVarint(),
-                in.readVarint(),
-                in.readDouble(),
-                in.readByte() == 1);
     }
 }

@@ -2,10 +2,8 @@ package io.tempo.querier.diagnosis.count;
 
 import com.google.common.collect.Comparators;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.jobs.RowsMessages;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -93,25 +91,22 @@ public final class ValueCounts {
         return (long) VALUE_BYTES * counts.size() + textBytes;
     }
 
-    void write(PageOutput out) {
-        out.writeByte(isComplete ? 1 : 0);
-        out.writeVarint(counts.size());
+    RowsMessages.Values toMessage() {
+        RowsMessages.Values.Builder message =
+                RowsMessages.Values.newBuilder().setIsComplete(isComplete);
         counts.forEach(
-                (value, requests) -> {
-                    out.writeVarint(value.size());
-                    value.forEach(out::writeText);
-                    out.writeDouble(requests);
-                });
+                (value, requests) ->
+                        message.addValuesBuilder().addAllTexts(value).setRequests(requests));
+        return message.build();
     }
 
-    void read(PageInput in) throws IOException {
-        isComplete = in.readByte() == 1;
-        for (int left = in.readCount(); left > 0; left--) {
-            List<String> value = new ArrayList<>();
-            for (int texts = in.readCount(); texts > 0; texts--) {
-                value.add(in.readText());
-            }
-            add(value, in.readDouble());
-        }
+    static ValueCounts of(RowsMessages.Values message) {
+        ValueCounts counts = new ValueCounts();
+        counts.isComplete = message.getIsComplete();
+        message.getValuesList()
+                .forEach(
+                        value ->
+                                counts.add(List.copyOf(value.getTextsList()), value.getRequests()));
+        return counts;
     }
 }

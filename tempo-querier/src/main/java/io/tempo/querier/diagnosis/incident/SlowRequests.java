@@ -136,7 +136,7 @@ public final class SlowRequests {
                 new SelectedTraces(
                         slow.extent, all.filter(), all.split(), all.selected(), all.splitWeight());
         CountedRange range = population.range();
-        slow.isExact = Population.splitWeight(choice) == 1 && !range.isSampled();
+        slow.isExact = choice.weightOfSplit() == 1 && !range.isSampled();
         range.ask(
                 new ListSlowRequests(choice, slowBuckets),
                 false,

@@ -10,6 +10,7 @@ import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.count.JoinedTrace;
 import io.tempo.querier.diagnosis.count.ListMatchingTraces;
+import io.tempo.querier.diagnosis.count.SelectSplitTraces;
 import io.tempo.querier.diagnosis.count.SelectedTraces;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceFragments;
@@ -44,7 +45,7 @@ public final class AttributeSampler {
 
     private final Population population;
     private final DiagnosisSession session;
-    private final JoinedSplitTraces joined;
+    private JoinedSplitTraces joined;
     private final SelectedTraces choice;
     private HashIndex excluded = new HashIndex(0);
 
@@ -53,6 +54,14 @@ public final class AttributeSampler {
      * probably share a Parquet page.
      */
     record Pick(long key, Located trace, double samplingHash, double adjustedCount, Object page) {}
+
+    /** The result of one job. */
+    private record Listed(SourceFragments source, PackedColumns rows) {
+        LongStream keys() {
+            return IntStream.range(0, rows.rows())
+                    .mapToLong(row -> rows.get(ListMatchingTraces.KEY, row));
+        }
+    }
 
     /**
      * A uniform sample of traces.
@@ -136,7 +145,7 @@ public final class AttributeSampler {
         // "limit" matches with the lowest numbers. For a fair sample, keep only the numbers that
         // every row group has listed completely. If a full list ends at 0.2, for example, the
         // sample has the traces up to 0.2, which are a fifth of all.
-        double[] share = {1};
+        double share = 1;
         int asked = 0;
         while (asked < scopes.size() && found.size() < limit) {
             // A few blocks of a sample of blocks could miss a burst, or have nothing else.
@@ -145,20 +154,35 @@ public final class AttributeSampler {
                             ? scopes.size()
                             : FIRST_ROW_GROUPS;
             int end = Math.min(scopes.size(), Math.max(first, 4 * asked));
-            session.queries()
+            List<Listed> lists = new ArrayList<>();
+            population
+                    .range()
                     .ask(
                             query,
                             scopes.subList(asked, end),
-                            (source, answer) -> {
-                                double last = add(query, source, answer.list(), found);
-                                share[0] =
-                                        answer.list().rows() < limit
-                                                ? share[0]
-                                                : Math.min(share[0], last);
-                            });
+                            (source, answer) -> lists.add(new Listed(source, answer.list())));
+            if (population.range().isJoinedInQueriers()) {
+                HashIndex keys = HashIndex.of(lists.stream().flatMapToLong(Listed::keys));
+                joined =
+                        joined.with(
+                                population.range(),
+                                choice,
+                                new SelectSplitTraces.WithKeys(keys),
+                                keys.size());
+            }
+            for (Listed listed : lists) {
+                double last = add(query, listed.source, listed.rows, found);
+                share = listed.rows.rows() < limit ? share : Math.min(share, last);
+            }
             asked = end;
         }
         if (test == ListMatchingTraces.Test.ERROR && found.size() < limit) {
+            joined =
+                    joined.with(
+                            population.range(),
+                            choice,
+                            new SelectSplitTraces.WithErrors(query.wanted(), excluded),
+                            limit);
             addJoinedErrors(query, found);
         }
         List<Pick> picks = new ArrayList<>();
@@ -168,16 +192,16 @@ public final class AttributeSampler {
                         .sorted(Comparator.comparingDouble(Pick::samplingHash))
                         .toList()) {
             pages.add(next.page);
-            if (next.samplingHash > share[0]
+            if (next.samplingHash > share
                     || picks.size() == limit
                     || (pages.size() > MAX_PAGES && !population.isSmall())) {
-                share[0] = Math.min(share[0], next.samplingHash);
+                share = Math.min(share, next.samplingHash);
                 break;
             }
             picks.add(next);
         }
         double unread = (double) scopes.size() / Math.max(1, asked) / choice.extent().share();
-        return new Picked(session, picks, unread / share[0]);
+        return new Picked(session, picks, unread / share);
     }
 
     /**

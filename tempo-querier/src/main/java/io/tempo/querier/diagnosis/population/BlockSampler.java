@@ -283,7 +283,7 @@ final class BlockSampler {
         }
     }
 
-    /** Returns the blocks just before and after the counted ones. */
+    /** Returns the blocks just before and after the counted ones, in their hash ranges. */
     private List<SourceFragments> neighboursOf(Set<Object> counted, int size) {
         Set<Integer> neighbours = new LinkedHashSet<>();
         for (int at = 0; at < sources.size(); at++) {
@@ -292,7 +292,13 @@ final class BlockSampler {
                 continue;
             }
             var reach = CountedRange.secondsOf(source, extent.reachSeconds());
-            for (int next : List.of(at - 1, at + 1)) {
+            for (int direction : List.of(-1, 1)) {
+                int next = at + direction;
+                while (next >= 0
+                        && next < sources.size()
+                        && !sources.get(next).hashRange().overlaps(source.hashRange())) {
+                    next += direction;
+                }
                 if (next >= 0
                         && next < sources.size()
                         && !counted.contains(sources.get(next).key())

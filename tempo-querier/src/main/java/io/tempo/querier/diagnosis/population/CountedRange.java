@@ -7,28 +7,35 @@ import com.google.common.collect.TreeRangeSet;
 
 import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.index.tracerows.PackedColumns;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.FindSplitTraces;
+import io.tempo.querier.diagnosis.count.JoinQuery;
+import io.tempo.querier.diagnosis.count.JoinResult;
 import io.tempo.querier.diagnosis.count.JoinedTrace;
 import io.tempo.querier.diagnosis.count.ListOrphans;
 import io.tempo.querier.diagnosis.count.OrphanSpans;
 import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.TraceRange;
+import io.tempo.querier.frontend.DiagnosisQueries;
 import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.BlockSize;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceFragments;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -103,6 +110,7 @@ public final class CountedRange {
     /** Null if all blocks are read. */
     private final Sampled sampled;
 
+    private final JoinGroups groups;
     private Listed listed;
     private JoinedSplitTraces joined;
     private final Map<Object, Double> weights = new HashMap<>();
@@ -110,14 +118,30 @@ public final class CountedRange {
     /**
      * The spans whose parent is not in the same block, which mark the traces that may be stored in
      * several blocks. {@code extent} tells which traces were examined. It covers a smaller share
-     * than was planned if the spans of all traces would not fit in memory.
+     * than was planned if the spans of all traces would not fit in memory. {@code byGroup} has
+     * those of each of several {@link JoinGroups}, and is empty if there is only one.
      */
-    record Listed(TraceRange extent, OrphanSpans orphans) {}
+    record Listed(TraceRange extent, OrphanSpans orphans, List<OrphanSpans> byGroup) {
+
+        long memoryBytes() {
+            return orphans.memoryBytes()
+                    + byGroup.stream().mapToLong(OrphanSpans::memoryBytes).sum();
+        }
+    }
 
     private record Sampled(BlockSampler sampler, SampleLimit limit, BlockSample sample) {}
 
     private CountedRange(
             DiagnosisSession session, List<SourceFragments> sources, TraceRange planned) {
+        this(session, sources, planned, JoinGroups.ONE);
+    }
+
+    private CountedRange(
+            DiagnosisSession session,
+            List<SourceFragments> sources,
+            TraceRange planned,
+            JoinGroups groups) {
+        this.groups = groups;
         this.session = session;
         this.sources = sources;
         this.planned = planned;
@@ -133,6 +157,7 @@ public final class CountedRange {
                         .toList();
         this.planned = planned;
         this.sampled = sampled;
+        this.groups = JoinGroups.ONE;
     }
 
     /**
@@ -179,12 +204,14 @@ public final class CountedRange {
         }
         double share =
                 traces <= limit ? 1 : (double) session.limits().traces() / SAMPLE_DIVISOR / traces;
-        return session.shared(
-                new CountedRange(
-                        session,
-                        sources,
-                        new TraceRange(
-                                extent.startSecond(), extent.endSecond(), reach, share, false)));
+        TraceRange planned =
+                new TraceRange(extent.startSecond(), extent.endSecond(), reach, share, false);
+        // A filter that relates spans is decided with the fragments of all split traces.
+        JoinGroups groups =
+                selection.isEverything() || selection.isDecidedByFragments()
+                        ? JoinGroups.of(session, sources, planned)
+                        : JoinGroups.ONE;
+        return session.shared(new CountedRange(session, sources, planned, groups));
     }
 
     /**
@@ -354,13 +381,14 @@ public final class CountedRange {
             }
         }
         CountedRange range = new CountedRange(session, some, extent);
-        range.listed = new Listed(extent, OrphanSpans.of(List.of()));
+        range.listed = new Listed(extent, OrphanSpans.of(List.of()), List.of());
         return range;
     }
 
     /** Returns a key that is equal for ranges that read the same traces from the same blocks. */
     Object identity() {
-        return List.of(planned, Lists.transform(sources, SourceFragments::key).stream().toList());
+        return List.of(
+                planned, groups, Lists.transform(sources, SourceFragments::key).stream().toList());
     }
 
     /**
@@ -452,7 +480,60 @@ public final class CountedRange {
             boolean withNeighbours,
             BiConsumer<SourceFragments, RowsResult> answers)
             throws InterruptedException {
-        session.queries().ask(query, rowGroups(query.extent(), withNeighbours), answers);
+        ask(query, rowGroups(query.extent(), withNeighbours), answers);
+    }
+
+    /**
+     * Runs a query on some of the {@link #rowGroups}. Each gets only the split traces of its group.
+     */
+    void ask(
+            RowsQuery query,
+            List<SourceFragments> scopes,
+            BiConsumer<SourceFragments, RowsResult> answers)
+            throws InterruptedException {
+        List<RowsQuery> byGroup =
+                listed == null
+                        ? List.of()
+                        : listed.byGroup.stream().map(group -> group.narrow(query)).toList();
+        session.queries()
+                .ask(
+                        scope -> byGroup.isEmpty() ? query : byGroup.get(groups.groupOf(scope)),
+                        scopes,
+                        answers);
+    }
+
+    /** Returns whether queriers join the split traces, so that {@link #joined} has only a few. */
+    boolean isJoinedInQueriers() {
+        return groups.areSeveral();
+    }
+
+    /**
+     * Runs a job for each group on the row groups in and near {@code extent}. The orphans must have
+     * been {@link #listed}.
+     *
+     * @param queries gives the query of a group from its orphans; empty if it needs no job
+     * @param results takes each result with the row groups of its job
+     */
+    <R extends JoinResult> void join(
+            TraceRange extent,
+            Function<OrphanSpans, Optional<JoinQuery<R>>> queries,
+            BiConsumer<List<SourceFragments>, R> results)
+            throws InterruptedException {
+        List<List<SourceFragments>> scopes = groups.divide(rowGroups(extent, true));
+        List<DiagnosisQueries.Join<R>> joins = new ArrayList<>();
+        for (int group = 0; group < listed.byGroup.size(); group++) {
+            List<SourceFragments> own = scopes.get(group);
+            queries.apply(listed.byGroup.get(group))
+                    .filter(_ -> !own.isEmpty())
+                    .ifPresent(
+                            query ->
+                                    joins.add(
+                                            new DiagnosisQueries.Join<>(
+                                                    query,
+                                                    own,
+                                                    result -> results.accept(own, result))));
+        }
+        session.queries().join(joins);
     }
 
     /**
@@ -466,31 +547,66 @@ public final class CountedRange {
                         MAX_ORPHANS,
                         session.queries().maxJoinBytes() / JOINS_PER_REQUEST / BYTES_PER_ORPHAN);
         boolean withRoots = isSmall() && !planned.onlyErrors();
-        for (TraceRange extent = planned; listed == null; ) {
-            List<PackedColumns> lists = new ArrayList<>();
-            long[] orphans = {0};
-            ask(
-                    new ListOrphans(extent, withRoots),
-                    true,
-                    (_, answer) -> {
-                        orphans[0] += answer.list().rows();
-                        if (orphans[0] <= fitting) {
-                            lists.add(answer.list());
-                            session.holdJoin(orphans[0] * BYTES_PER_ORPHAN / 4);
-                        }
-                    });
-            if (orphans[0] <= fitting) {
-                listed = new Listed(extent, OrphanSpans.of(lists));
-                session.keepJoin(listed.orphans.memoryBytes());
+        for (TraceRange extent = planned; listed == null; withRoots = false) {
+            ListOrphans query = new ListOrphans(extent, withRoots);
+            double excess =
+                    groups.areSeveral() ? listInQueriers(query, fitting) : listHere(query, fitting);
+            if (listed != null) {
+                session.keepJoin(listed.memoryBytes());
+            } else if (!withRoots) {
+                extent = extent.withShare(0.9 * extent.share() / excess);
             }
-            if (!withRoots) {
-                extent =
-                        extent.withShare(
-                                0.9 * extent.share() * (double) fitting / (double) orphans[0]);
-            }
-            withRoots = false;
         }
         return listed;
+    }
+
+    /** Sets {@link #listed} if the orphans fit, and returns their ratio to those that fit. */
+    private double listHere(ListOrphans query, long fitting) throws InterruptedException {
+        JoinQuery.Reducer<FindSplitTraces.Result> reducer =
+                new FindSplitTraces(query, fitting).begin();
+        long[] bytes = {0};
+        ask(query, true, (_, answer) -> session.holdJoin(bytes[0] += reducer.add(0, 0, answer)));
+        FindSplitTraces.Result found = reducer.finish();
+        listed =
+                found.orphans().map(all -> new Listed(query.extent(), all, List.of())).orElse(null);
+        return (double) found.rows() / (double) fitting;
+    }
+
+    /** As {@link #listHere}. Only Bloom filters and keys stay here, so more orphans fit in all. */
+    private double listInQueriers(ListOrphans query, long fittingHere) throws InterruptedException {
+        // A job's message also has the keys of the traces that pass the filter.
+        long perGroup = Math.min(fittingHere, MAX_ORPHANS / 2);
+        long inAll =
+                session.queries().maxJoinBytes() / JOINS_PER_REQUEST / FindSplitTraces.ROW_BYTES;
+        OrphanSpans[] byGroup = new OrphanSpans[groups.count()];
+        Arrays.fill(byGroup, OrphanSpans.of(List.of()));
+        LongSummaryStatistics rows = new LongSummaryStatistics();
+        List<DiagnosisQueries.Join<FindSplitTraces.Result>> joins = new ArrayList<>();
+        for (List<SourceFragments> scopes : groups.divide(rowGroups(query.extent(), true))) {
+            Consumer<FindSplitTraces.Result> result =
+                    found -> {
+                        rows.accept(found.rows());
+                        if (found.orphans().isPresent() && rows.getSum() <= inAll) {
+                            byGroup[groups.groupOf(scopes.getFirst())] = found.orphans().get();
+                        }
+                    };
+            if (!scopes.isEmpty()) {
+                joins.add(
+                        new DiagnosisQueries.Join<>(
+                                new FindSplitTraces(query, perGroup), scopes, result));
+            }
+        }
+        session.queries().join(joins);
+        if (rows.getMax() <= perGroup && rows.getSum() <= inAll) {
+            listed =
+                    new Listed(
+                            query.extent(),
+                            OrphanSpans.ofGroups(List.of(byGroup)),
+                            List.of(byGroup));
+        }
+        return Math.max(
+                (double) rows.getMax() / (double) perGroup,
+                (double) rows.getSum() / (double) inAll);
     }
 
     /**

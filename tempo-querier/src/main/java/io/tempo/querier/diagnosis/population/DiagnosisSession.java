@@ -70,8 +70,15 @@ public final class DiagnosisSession {
      * @param unsureTraces the most traces in several blocks that are read because the indexes do
      *     not tell whether their request failed. A range with over 200,000 traces gets a hundredth
      *     of this
+     * @param tracesPerJoin the fewest traces that are worth one of the {@link JoinGroups}
      */
-    public record Limits(long traces, int testedSplitTraces, int unsureTraces) {
+    public record Limits(long traces, int testedSplitTraces, int unsureTraces, long tracesPerJoin) {
+
+        /** Limits with the usual size of joins. */
+        public Limits(long traces, int testedSplitTraces, int unsureTraces) {
+            this(traces, testedSplitTraces, unsureTraces, 100_000);
+        }
+
         /** The default limits. At 30,000 spans a second, 20 million traces are about two hours. */
         public static final Limits DEFAULT = new Limits(20_000_000, 10_000, 2_000);
     }

@@ -3,17 +3,23 @@ package io.tempo.querier.diagnosis.population;
 import com.google.common.collect.Lists;
 
 import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.counts.CountPlan;
 import io.tempo.core.index.file.Weighed;
+import io.tempo.core.index.tracerows.HashIndex;
+import io.tempo.core.index.tracerows.TraceRows;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.CountSplitTraces;
 import io.tempo.querier.diagnosis.count.CountedRowGroup;
 import io.tempo.querier.diagnosis.count.FragmentJoin;
 import io.tempo.querier.diagnosis.count.JoinedTrace;
+import io.tempo.querier.diagnosis.count.KeyBloomFilter;
 import io.tempo.querier.diagnosis.count.OrphanSpans;
-import io.tempo.querier.diagnosis.count.ReadFragments;
-import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.SampleCallTrees;
+import io.tempo.querier.diagnosis.count.SelectSplitTraces;
+import io.tempo.querier.diagnosis.count.SelectedTraces;
+import io.tempo.querier.diagnosis.count.TraceCounts;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceFragments;
 
@@ -23,11 +29,16 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * The traces of a {@link CountedRange} that may be stored in several blocks, each put together from
- * these blocks' summaries, with its outcome and errors. Immutable.
+ * these blocks' summaries, with its outcome and errors. If {@linkplain JoinGroups queriers join
+ * them}, it has only the few whose outcome was unsure, and those that were fetched {@link #with} a
+ * test. Immutable.
  */
 final class JoinedSplitTraces implements Weighed {
     private static final int ERROR_BYTES = 250;
@@ -61,34 +72,132 @@ final class JoinedSplitTraces implements Weighed {
     static JoinedSplitTraces read(DiagnosisSession session, CountedRange range)
             throws InterruptedException {
         CountedRange.Listed listed = range.listed();
-        OrphanSpans orphans = listed.orphans();
+        int most = session.limits().unsureTraces() / (range.isSmall() ? 1 : LARGE_RANGE_DIVISOR);
         List<FragmentJoin.SourceRows> fragments = new ArrayList<>();
-        if (!orphans.traces().isEmpty()) {
+        if (range.isJoinedInQueriers()) {
+            SelectedTraces all = SelectedTraces.ofAll(listed.extent(), KeyBloomFilter.NONE);
+            JoinedSplitTraces none = new JoinedSplitTraces(listed, new FragmentJoin(List.of()));
+            if (most > 0
+                    && none.fetch(range, all, new SelectSplitTraces.Unsure(), most, fragments)) {
+                return none;
+            }
+        } else if (!listed.orphans().traces().isEmpty()) {
             long[] bytes = {0};
             range.ask(
-                    new ReadFragments(
-                            listed.extent(),
-                            orphans.traces(),
-                            orphans.withErrors(),
-                            orphans.parents()),
+                    listed.orphans().fragmentsIn(listed.extent()),
                     true,
                     (source, answer) -> {
-                        fragments.add(sourceOf(source, answer));
+                        fragments.add(sourceOf(source, answer.fragments()));
                         session.holdJoin(bytes[0] += answer.fragments().memoryBytes());
                     });
         }
         JoinedSplitTraces traces = new JoinedSplitTraces(listed, new FragmentJoin(fragments));
         List<Integer> unsure = traces.judge();
-        int most = session.limits().unsureTraces() / (range.isSmall() ? 1 : LARGE_RANGE_DIVISOR);
         if (unsure.size() <= most && !listed.extent().onlyErrors()) {
             traces.judgeBySpans(unsure, session);
         }
         return traces;
     }
 
-    static FragmentJoin.SourceRows sourceOf(SourceFragments source, RowsResult answer) {
+    static FragmentJoin.SourceRows sourceOf(SourceFragments source, TraceRows rows) {
         return new FragmentJoin.SourceRows(
-                source.key(), CountedRowGroup.saltOf(source.tenant()), answer.fragments());
+                source.key(), CountedRowGroup.saltOf(source.tenant()), rows);
+    }
+
+    /**
+     * Returns a set that also has the selected traces that are wanted, up to {@code limit} of each
+     * group. It may have others too.
+     */
+    JoinedSplitTraces with(
+            CountedRange range, SelectedTraces choice, SelectSplitTraces.Wanted wanted, int limit)
+            throws InterruptedException {
+        if (!range.isJoinedInQueriers()) {
+            return this;
+        }
+        List<FragmentJoin.SourceRows> fragments = new ArrayList<>(join.sources());
+        fetch(range, choice, wanted, limit, fragments);
+        JoinedSplitTraces more = new JoinedSplitTraces(listed, new FragmentJoin(fragments));
+        more.judge();
+        // These traces come first, and keep what their spans have shown.
+        System.arraycopy(judgements, 0, more.judgements, 0, judgements.length);
+        return more;
+    }
+
+    /** Adds the fragments of wanted traces to a list, and returns whether there are more. */
+    private boolean fetch(
+            CountedRange range,
+            SelectedTraces choice,
+            SelectSplitTraces.Wanted wanted,
+            int limit,
+            List<FragmentJoin.SourceRows> fragments)
+            throws InterruptedException {
+        HashIndex held = keys();
+        boolean[] isCut = {false};
+        range.<SelectSplitTraces.Result>join(
+                listed.extent(),
+                orphans ->
+                        narrow(wanted, orphans)
+                                .map(
+                                        own ->
+                                                new SelectSplitTraces(
+                                                        orphans.fragmentsIn(listed.extent()),
+                                                        orphans.selectionOfJoin(choice),
+                                                        held,
+                                                        own,
+                                                        limit)),
+                (scopes, result) -> {
+                    isCut[0] |= result.isCut();
+                    result.bySource()
+                            .forEach(
+                                    one ->
+                                            fragments.add(
+                                                    sourceOf(
+                                                            scopes.get(one.source()), one.rows())));
+                });
+        return isCut[0];
+    }
+
+    /** Returns what is wanted of a group; empty if it cannot have such a trace. */
+    private static Optional<SelectSplitTraces.Wanted> narrow(
+            SelectSplitTraces.Wanted wanted, OrphanSpans group) {
+        if (wanted instanceof SelectSplitTraces.WithKeys(HashIndex keys)) {
+            HashIndex own = group.narrow(keys);
+            return own.size() == 0
+                    ? Optional.empty()
+                    : Optional.of(new SelectSplitTraces.WithKeys(own));
+        }
+        return group.count() == 0 ? Optional.empty() : Optional.of(wanted);
+    }
+
+    /** Has queriers count the selected split traces that this set lacks, if there are any. */
+    void countOthers(
+            CountedRange range,
+            SelectedTraces choice,
+            CountPlan plan,
+            boolean withErrorDetails,
+            Consumer<TraceCounts> counts)
+            throws InterruptedException {
+        if (!range.isJoinedInQueriers()) {
+            return;
+        }
+        HashIndex held = keys();
+        range.<TraceCounts>join(
+                listed.extent(),
+                orphans ->
+                        orphans.count() == 0
+                                ? Optional.empty()
+                                : Optional.of(
+                                        new CountSplitTraces(
+                                                orphans.fragmentsIn(listed.extent()),
+                                                orphans.selectionOfJoin(choice),
+                                                held,
+                                                plan,
+                                                withErrorDetails)),
+                (_, result) -> counts.accept(result));
+    }
+
+    private HashIndex keys() {
+        return HashIndex.of(IntStream.range(0, size()).mapToLong(this::key));
     }
 
     /**
@@ -178,7 +287,7 @@ final class JoinedSplitTraces implements Weighed {
 
     @Override
     public long memoryBytes() {
-        return listed.orphans().memoryBytes()
+        return listed.memoryBytes()
                 + join.memoryBytes()
                 + (long) Integer.BYTES * judgements.length
                 + ERROR_BYTES * errorCount;

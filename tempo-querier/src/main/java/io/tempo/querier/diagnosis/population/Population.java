@@ -9,12 +9,12 @@ import io.tempo.core.counts.Stratum.Kind;
 import io.tempo.core.index.tracerows.HashIndex;
 import io.tempo.core.index.tracerows.SeriesList;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.diagnosis.Figures;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.count.CallCounts;
+import io.tempo.querier.diagnosis.count.CountCalls;
 import io.tempo.querier.diagnosis.count.CountRoutes;
 import io.tempo.querier.diagnosis.count.CountSpans;
 import io.tempo.querier.diagnosis.count.CountTraces;
@@ -26,24 +26,24 @@ import io.tempo.querier.diagnosis.count.ListMatchingTraces;
 import io.tempo.querier.diagnosis.count.SelectedTraces;
 import io.tempo.querier.diagnosis.count.StratumSizes;
 import io.tempo.querier.diagnosis.count.SumStoredCounts;
-import io.tempo.querier.diagnosis.count.TraceCounter;
+import io.tempo.querier.diagnosis.count.TraceCounts;
 
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
  * The traces that a time range and a filter select, with their counts. They are counted from the
  * summaries of traces, errors and spans in the blocks' indexes, without reading the spans
- * themselves. Jobs count the traces that lie wholly in one block. This class puts together and
- * counts those that are stored in several. The counts are exact unless {@link #isExact} says
- * otherwise. Each kind of count is computed when it is first needed. Not thread-safe.
+ * themselves. Jobs count the traces that lie wholly in one block. Those that are stored in several
+ * are joined and counted here, or {@linkplain JoinGroups in queriers}. The counts are exact unless
+ * {@link #isExact} says otherwise. Each kind of count is computed when it is first needed. Not
+ * thread-safe.
  */
 public final class Population {
     /** The warning to show when traces were sampled before they were stored. */
@@ -69,51 +69,6 @@ public final class Population {
     private Population errorsOfAll;
     private int missingErrors;
     private CountTable operations;
-
-    /**
-     * The counts that a {@link TraceCounter} has produced, with notes on which of them are
-     * uncertain.
-     */
-    private static final class TraceCounts {
-        final CountTable countTable;
-        final ErrorCounts errors = new ErrorCounts();
-        final StratumSizes strata = new StratumSizes();
-
-        /**
-         * The operations that have errors in traces whose outcome is only a guess, because they are
-         * stored in several blocks and their spans were not read.
-         */
-        final Set<Operation> unsure = new HashSet<>();
-
-        /**
-         * Whether some trace lacks its root span only because that span may be older than the time
-         * that was searched, as after a long wait in a queue.
-         */
-        boolean mayLackRoots;
-
-        TraceCounts(CountPlan plan) {
-            countTable = new CountTable(plan);
-        }
-
-        void add(CountTable table, ErrorCounts moreErrors, StratumSizes sizes) {
-            countTable.add(table);
-            errors.add(moreErrors);
-            strata.add(sizes);
-        }
-
-        /** The strata are not scaled: traces are drawn from the sampled blocks by their sizes. */
-        void add(TraceCounts ofBlock, Expansion expansion) {
-            countTable.add(ofBlock.countTable, expansion);
-            errors.add(ofBlock.errors, expansion);
-            strata.add(ofBlock.strata);
-            unsure.addAll(ofBlock.unsure);
-            mayLackRoots |= ofBlock.mayLackRoots;
-        }
-
-        long memoryBytes() {
-            return countTable.memoryBytes() + errors.memoryBytes() + strata.memoryBytes();
-        }
-    }
 
     private Population(
             DiagnosisSession session,
@@ -262,8 +217,7 @@ public final class Population {
                 filter != null,
                 (source, answer) -> {
                     if (range.weightOf(source.key()) > 0) {
-                        countsOf.apply(source.key())
-                                .add(answer.countTable(), answer.errors(), answer.strata());
+                        countsOf.apply(source.key()).add(answer);
                     }
                     if (filter != null) {
                         filter.add(answer.list());
@@ -275,7 +229,10 @@ public final class Population {
                                             .sum());
                 });
         choice = filter == null ? choice() : filter.decide(whole, session);
-        addSplit(joined, countsOf);
+        if (!plan.kinds().isEmpty()) {
+            addSplit(joined, countsOf);
+            joined.countOthers(range, choice, plan, withErrorDetails, all::add);
+        }
         bySource.forEach((source, own) -> all.add(own, range.sample().expansionOf(source, plan)));
         session.keep(all.memoryBytes());
         counts = all;
@@ -283,56 +240,24 @@ public final class Population {
     }
 
     private void addSplit(JoinedSplitTraces joined, Function<Object, TraceCounts> countsOf) {
-        Map<TraceCounts, TraceCounter> counters = new HashMap<>();
-        double weight = splitWeight(choice);
-        for (int number = 0; number < joined.size() && !plan.kinds().isEmpty(); number++) {
+        Map<TraceCounts, TraceCounts.JoinedCounter> counters = new HashMap<>();
+        for (int number = 0; number < joined.size(); number++) {
             if (!choice.selects(joined.key(number))) {
                 continue;
             }
             JoinedTrace trace = joined.get(number);
-            if (range.weightOf(trace) == 0) {
-                continue;
+            if (range.weightOf(trace) > 0) {
+                counters.computeIfAbsent(
+                                countsOf.apply(trace.countedSource()),
+                                counts -> counts.counter(choice, withErrorDetails))
+                        .add(trace);
             }
-            TraceCounts all = countsOf.apply(trace.countedSource());
-            counters.computeIfAbsent(
-                            all,
-                            _ ->
-                                    new TraceCounter(
-                                            all.countTable,
-                                            all.errors,
-                                            all.strata,
-                                            withErrorDetails))
-                    .add(trace, weight);
-            if (!trace.isSure() && trace.isIn(choice.extent())) {
-                trace.errorsOfFragments()
-                        .map(
-                                error ->
-                                        new Operation(
-                                                error.span().service(), error.span().operation()))
-                        .forEach(all.unsure::add);
-            }
-            // A message may have waited in its queue for so long that its producer lies outside the
-            // time that was searched for the trace's other spans.
-            all.mayLackRoots |=
-                    !range.hasFullReach()
-                            && trace.top().kind() == SpanKind.CONSUMER
-                            && !trace.top().isRoot()
-                            && plan.covers(trace.rows().second(trace.row()));
         }
-    }
-
-    /**
-     * Returns the factor by which to scale up the count of traces that are stored in several blocks
-     * and pass the filter. It is above 1 if only a sample of them was read, or tested against the
-     * filter.
-     */
-    public static double splitWeight(SelectedTraces choice) {
-        return choice.splitWeight() / choice.extent().share();
     }
 
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
-        return !range.isSampled() && splitWeight(choice()) == 1;
+        return !range.isSampled() && choice().weightOfSplit() == 1;
     }
 
     /** Returns whether the counts are exact and no duplicate spans were detected. */
@@ -346,7 +271,7 @@ public final class Population {
 
     /** Returns the counts of traces and requests. */
     public CountTable countTable() throws InterruptedException {
-        return counts().countTable;
+        return counts().countTable();
     }
 
     /**
@@ -354,7 +279,7 @@ public final class Population {
      * rates are computed.
      */
     public StratumSizes strata() throws InterruptedException {
-        return counts().strata;
+        return counts().strata();
     }
 
     /**
@@ -362,7 +287,7 @@ public final class Population {
      * range.
      */
     public boolean mayLackRoots() throws InterruptedException {
-        return counts().mayLackRoots;
+        return counts().hasConsumersWithoutRoot() && !range.hasFullReach();
     }
 
     /**
@@ -371,7 +296,7 @@ public final class Population {
      * scaled to the counts that indexes have for all blocks.
      */
     public ErrorCounts errors() throws InterruptedException {
-        return ofErrors().counts().errors;
+        return ofErrors().counts().errors();
     }
 
     private Population ofErrors() throws InterruptedException {
@@ -399,7 +324,7 @@ public final class Population {
             errorsOfAll =
                     new Population(session, selection, range.ofErrors(), plan.of(Kind.ERROR), null);
             errorsOfAll.withErrorDetails = withErrorDetails;
-            errorsOfAll.counts().errors.correctBy(counts.errors);
+            errorsOfAll.counts().errors().correctBy(counts.errors());
         }
         return errorsOfAll;
     }
@@ -420,7 +345,7 @@ public final class Population {
                                         answer.countTable(),
                                         new Expansion(range.weightOf(source.key()), Map.of())));
         CountTable inAll = sums(ofErrors);
-        counts().errors.calibrate(inSample, inAll);
+        counts().errors().calibrate(inSample, inAll);
         return Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()).size();
     }
 
@@ -445,7 +370,7 @@ public final class Population {
      * they are stored in several blocks and their spans were not read.
      */
     public boolean isUnsureOf(Operation operation) throws InterruptedException {
-        return ofErrors().counts().unsure.contains(operation);
+        return ofErrors().counts().isUnsureOf(operation.service(), operation.name());
     }
 
     /**
@@ -491,11 +416,31 @@ public final class Population {
                 withCalls ? range.listed().orphans().parents() : KeyBloomFilter.NONE;
         CountTable spans = new CountTable(kinds);
         CallCounts calls = new CallCounts();
+        CountSpans query = new CountSpans(chosen, kinds, withCalls, parents);
+        if (range.isJoinedInQueriers() && !parents.isEmpty()) {
+            range.join(
+                    chosen.extent(),
+                    orphans -> Optional.of(new CountCalls(orphans.narrow(query))),
+                    (_, result) -> {
+                        spans.add(result.spans());
+                        calls.add(result.calls(), 1);
+                        session.hold(spans.memoryBytes() + calls.memoryBytes());
+                    });
+        } else {
+            countSpansHere(query, spans, calls);
+        }
+        session.keep(spans.memoryBytes() + calls.memoryBytes());
+        operations = withOperations ? spans : operations;
+        return calls;
+    }
+
+    private void countSpansHere(CountSpans query, CountTable spans, CallCounts calls)
+            throws InterruptedException {
         List<FragmentJoin.SourceRows> boundarySpans = new ArrayList<>();
         long[] boundarySpanBytes = {0};
         range.ask(
-                new CountSpans(chosen, kinds, withCalls, parents),
-                !parents.isEmpty(),
+                query,
+                !query.parents().isEmpty(),
                 (source, answer) -> {
                     double weight = range.weightOf(source.key());
                     if (!range.isSampled()) {
@@ -503,20 +448,17 @@ public final class Population {
                     } else if (weight > 0) {
                         spans.add(
                                 answer.countTable(),
-                                range.sample().expansionOf(source.key(), kinds));
+                                range.sample().expansionOf(source.key(), query.plan()));
                     }
                     calls.add(answer.calls(), weight);
-                    boundarySpans.add(JoinedSplitTraces.sourceOf(source, answer));
+                    boundarySpans.add(JoinedSplitTraces.sourceOf(source, answer.fragments()));
                     session.holdJoin(boundarySpanBytes[0] += 2 * answer.fragments().memoryBytes());
                     session.hold(spans.memoryBytes() + calls.memoryBytes());
                 });
         calls.addLinks(
                 new FragmentJoin(boundarySpans),
-                kinds,
-                source -> splitWeight(chosen) * range.weightOf(source));
-        session.keep(spans.memoryBytes() + calls.memoryBytes());
-        operations = withOperations ? spans : operations;
-        return calls;
+                query.plan(),
+                source -> query.choice().weightOfSplit() * range.weightOf(source));
     }
 
     /** Returns whether any of the traces counted so far was sampled before it was stored. */
@@ -524,11 +466,12 @@ public final class Population {
         boolean ofSpans =
                 operations != null
                         && hasThresholds(
-                                operations, selection.isEverything() ? 1 : splitWeight(choice()));
+                                operations,
+                                selection.isEverything() ? 1 : choice().weightOfSplit());
         return ofSpans
                 || (counts != null
-                        && (hasThresholds(counts.countTable, splitWeight(choice))
-                                || (isExact() && counts.errors.isWeighted())));
+                        && (hasThresholds(counts.countTable(), choice.weightOfSplit())
+                                || (isExact() && counts.errors().isWeighted())));
     }
 
     /**
@@ -591,7 +534,7 @@ public final class Population {
         }
         TraceCounts withErrors =
                 counts != null || errorsOfAll == null ? counts : errorsOfAll.counts;
-        if (withErrors != null && withErrors.errors.isCut()) {
+        if (withErrors != null && withErrors.errors().isCut()) {
             warnings.add(
                     "There are thousands of different errors, so rare ones may be missing."
                             + " Choose a shorter time or one service to see more.");

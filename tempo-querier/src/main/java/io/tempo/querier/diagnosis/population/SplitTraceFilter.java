@@ -35,9 +35,11 @@ final class SplitTraceFilter {
 
     /**
      * For each trace, bit {@code i} is set if its spans in some block pass element {@code i} of
-     * {@link #tests}.
+     * {@link #tests}. Empty unless the filter relates spans.
      */
     private final byte[] passed;
+
+    private final HashIndex selected = new HashIndex(0);
 
     /** For each trace, the two halves of its id. Empty unless the filter relates spans. */
     private final long[] ids;
@@ -46,7 +48,7 @@ final class SplitTraceFilter {
         this.selection = selection;
         this.joined = joined;
         this.relatesSpans = !selection.isDecidedByFragments();
-        this.passed = new byte[joined.size()];
+        this.passed = new byte[relatesSpans ? joined.size() : 0];
         this.ids = new long[relatesSpans ? 2 * joined.size() : 0];
         tests.add(selection.query());
         if (relatesSpans) {
@@ -65,11 +67,13 @@ final class SplitTraceFilter {
     /** Records the test results that one job returned for {@link #countQuery}. */
     void add(PackedColumns list) {
         for (int row = 0; row < list.rows(); row++) {
+            if (!relatesSpans) {
+                selected.add(list.get(CountTraces.KEY, row));
+                continue;
+            }
             int trace = joined.find(list.get(CountTraces.KEY, row));
             if (trace >= 0) {
                 passed[trace] |= (byte) list.getInt(CountTraces.PASSED, row);
-            }
-            if (trace >= 0 && relatesSpans) {
                 ids[2 * trace] = list.get(CountTraces.ID_HIGH, row);
                 ids[2 * trace + 1] = list.get(CountTraces.ID_LOW, row);
             }
@@ -82,14 +86,10 @@ final class SplitTraceFilter {
      */
     SelectedTraces decide(SelectedTraces undecided, DiagnosisSession session)
             throws InterruptedException {
-        HashIndex selected = new HashIndex(0);
         List<Integer> candidates = new ArrayList<>();
         int fragmentFilters = (1 << tests.size()) - 2;
         for (int trace = 0; trace < passed.length; trace++) {
-            if (!relatesSpans && passed[trace] != 0) {
-                selected.add(joined.key(trace));
-            } else if (relatesSpans
-                    && (joined.isSplit(trace)
+            if ((joined.isSplit(trace)
                             ? (passed[trace] & fragmentFilters) == fragmentFilters
                             : (passed[trace] & 1) == 1)
                     && joined.get(trace).isIn(undecided.extent())) {

@@ -18,6 +18,7 @@ import io.tempo.querier.diagnosis.count.JoinedTrace;
 import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.SampleCallTrees;
 import io.tempo.querier.diagnosis.count.SamplingRates;
+import io.tempo.querier.diagnosis.count.SelectSplitTraces;
 import io.tempo.querier.diagnosis.count.SelectedTraces;
 import io.tempo.querier.diagnosis.count.StratumSizes;
 import io.tempo.querier.job.SourceFragments;
@@ -80,6 +81,7 @@ public final class StratifiedSampler {
     private final JoinedSplitTraces joined;
     private final Map<Long, Double> counts;
     private final SamplingRates rates;
+    private final SelectSplitTraces.Sampled sampled;
 
     /** A sampled trace, with its spans from each block and the keys of these blocks. */
     private record Drawn(
@@ -96,8 +98,13 @@ public final class StratifiedSampler {
         this.population = population;
         this.counts = population.strata().byStratum();
         this.choice = population.choice();
-        this.joined = population.range().joined();
         this.rates = ratesFor(population.strata(), favoured);
+        CountedRange range = population.range();
+        JoinedSplitTraces known = range.joined();
+        this.sampled =
+                new SelectSplitTraces.Sampled(
+                        rates, population.plan(), known.listed().orphans().haveRandomIds());
+        this.joined = known.with(range, choice, sampled, Integer.MAX_VALUE);
     }
 
     private SamplingRates ratesFor(StratumSizes all, Set<Long> favoured) {
@@ -203,10 +210,8 @@ public final class StratifiedSampler {
         for (int number = 0; number < joined.size(); number++) {
             if (choice.selects(joined.key(number))) {
                 JoinedTrace trace = joined.get(number);
-                if (population.plan().covers(trace.rows().countedSecond(trace.row()))
-                        && !trace.rows().isOnlyLogged(trace.row())
-                        && population.range().weightOf(trace) > 0
-                        && rates.draws(trace, joined.samplingHashOf(trace))) {
+                if (population.range().weightOf(trace) > 0
+                        && sampled.test(joined.key(number), trace, choice.extent())) {
                     keys.add(joined.key(number));
                 }
             }

@@ -34,7 +34,7 @@ public record SamplingReport(int traces, long withThreshold) {
                     Population.of(session, selection, selection.seconds(), Kind.TRACE);
             traces = population.countTable();
             spans = population.operations();
-            read = Population.splitWeight(population.choice());
+            read = population.choice().weightOfSplit();
         }
         double least = 1.001 * read;
         int some = (int) Math.min(TRACES, traces.count(Kind.TRACE));

@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend.split;
 
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.TraceChains;
@@ -25,35 +26,47 @@ public final class ChainLookup {
      *
      * @param fragments those whose neighbours may not all have been searched
      * @param searched the {@linkplain SourceFragments#key keys} of the sources that were
+     * @param range has the hashes of all these traces
+     * @param usesRanges whether blocks are asked only for the traces in their hash range
      */
     public static List<SourceFragments> follow(
             SplitContext context,
             List<SourceFragments> fragments,
             Stream<SourceFragments> sources,
-            Set<Object> searched)
+            Set<Object> searched,
+            HashRange range,
+            boolean usesRanges)
             throws InterruptedException {
         List<SourceFragments> found = new ArrayList<>();
         if (fragments.isEmpty()) {
             return found;
         }
+        Task.FindSplit lookup = Task.FindSplit.lookupIn(range);
         TraceChains<SourceFragments> chains =
                 new TraceChains<>(
-                        sources.filter(source -> !searched.contains(source.key())).toList(),
+                        sources.filter(source -> !usesRanges || source.hashRange().overlaps(range))
+                                .filter(source -> !searched.contains(source.key()))
+                                .toList(),
                         SourceFragments::times,
                         FragmentSource::areNeighbours);
         fragments.forEach(fragment -> chains.add(fragment.with(TraceIds.NONE), fragment.traces()));
         for (var lookups = chains.next(); !lookups.isEmpty(); lookups = chains.next()) {
             List<PlannedJob> jobs = new ArrayList<>();
             for (SourceFragments source : lookups.keySet()) {
-                List<SourceFragments> asked = List.of(source.with(lookups.get(source)));
-                jobs.add(JoinPlanner.jobOn(Task.FindSplit.PARTS, asked, source.times()));
+                TraceIds possible =
+                        (usesRanges ? source.hashRange() : HashRange.ALL)
+                                .select(lookups.get(source));
+                if (!possible.isEmpty()) {
+                    List<SourceFragments> asked = List.of(source.with(possible));
+                    jobs.add(JoinPlanner.jobOn(lookup, asked, source.times()));
+                }
             }
             context.runInOrder(
                     jobs,
                     (job, result) -> {
                         SourceFragments asked =
                                 ((Scope.Shares) job.job().scope()).shares().getFirst();
-                        List<TraceIds> traces = Task.FindSplit.PARTS.answerOf(result).bySource();
+                        List<TraceIds> traces = lookup.answerOf(result).bySource();
                         chains.add(asked.with(TraceIds.NONE), TraceIds.union(traces));
                     });
         }

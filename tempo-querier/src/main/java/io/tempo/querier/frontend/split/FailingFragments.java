@@ -62,6 +62,11 @@ public final class FailingFragments {
                                 join.job().task(), shares, SourceFragments.timesOf(shares)));
     }
 
+    /** Forgets all fragments. */
+    public void clear() {
+        known.clear();
+    }
+
     private List<SourceFragments> passing(List<SourceFragments> shares, int test) {
         List<TraceIds> bySource = new ArrayList<>();
         for (SourceFragments share : shares) {

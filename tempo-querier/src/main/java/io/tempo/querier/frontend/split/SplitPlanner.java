@@ -6,6 +6,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.index.search.Condition;
 import io.tempo.core.index.search.Conditions;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.FragmentSource;
@@ -26,7 +27,8 @@ import java.util.stream.Collectors;
 /**
  * Plans the jobs that find the split traces of a query. Every trace that matters has a fragment in
  * a <em>target</em>: a source at the query's time, or one that the indexes leave for one of its
- * filters. A job compares the targets of some hours with the sources near them.
+ * filters. A job compares the targets of some hours with the sources near them. A busy hour has a
+ * job for each hash range.
  */
 final class SplitPlanner {
     /** A job has the targets of the longest of these periods that is within its limits. */
@@ -35,6 +37,7 @@ final class SplitPlanner {
 
     private static final long TRACES_PER_JOB = 500_000;
     private static final int TARGETS_PER_JOB = 256;
+    private static final int MAX_RANGE_BITS = 8;
 
     /** Each costs a round of index reads. */
     private static final int MAX_FILTERS = 3;
@@ -161,16 +164,63 @@ final class SplitPlanner {
                             .flatMap(source -> source.stored().stream())
                             .mapToLong(BlockMeta::totalObjects)
                             .sum();
-            if (periods.size() > 1 && (traces > TRACES_PER_JOB || some.size() > TARGETS_PER_JOB)) {
+            if (traces <= TRACES_PER_JOB && some.size() <= TARGETS_PER_JOB) {
+                addJob(some, HashRange.ALL);
+            } else if (periods.size() > 1) {
                 addJobs(some, periods.subList(1, periods.size()));
             } else {
-                addJob(some);
+                addJobsByRange(some, traces);
             }
         }
     }
 
+    /** A wider source is a target of several jobs, each of which finds the traces of its range. */
+    private void addJobsByRange(List<SourceFragments> targets, long traces) {
+        double jobsNeeded =
+                Math.max(
+                        (double) traces / TRACES_PER_JOB,
+                        (double) targets.size() / TARGETS_PER_JOB);
+        HashRange typical = typicalRange(targets, traces);
+        int bits =
+                Math.min(
+                        Math.min(typical.bits(), MAX_RANGE_BITS), Math.getExponent(jobsNeeded) + 1);
+        for (int number = 0; number < 1 << bits; number++) {
+            HashRange range = HashRange.part(typical.seed(), bits, number);
+            List<SourceFragments> inRange =
+                    targets.stream().filter(target -> rangeOf(target).overlaps(range)).toList();
+            if (!inRange.isEmpty()) {
+                addJob(inRange, range);
+            }
+        }
+    }
+
+    /**
+     * Returns the range of the block with the median width, weighted by traces. A job reads all ids
+     * of its blocks, so narrower jobs would read most ids several times.
+     */
+    private HashRange typicalRange(List<SourceFragments> targets, long traces) {
+        long seen = 0;
+        for (SourceFragments target :
+                targets.stream()
+                        .sorted(Comparator.comparingInt(one -> rangeOf(one).bits()))
+                        .toList()) {
+            seen += target.stored().map(BlockMeta::totalObjects).orElse(0L);
+            if (2 * seen >= traces) {
+                return rangeOf(target);
+            }
+        }
+        return HashRange.ALL;
+    }
+
+    private HashRange rangeOf(SourceFragments source) {
+        return task.usesIndex() ? source.hashRange() : HashRange.ALL;
+    }
+
     /** In the middle of a stretched source, only the spans at the query's time matter. */
     private boolean areCompared(SourceFragments a, SourceFragments b) {
+        if (!rangeOf(a).overlaps(rangeOf(b))) {
+            return false;
+        }
         return FragmentSource.areNeighbours(a.times(), b.times())
                 || (FragmentSource.areNear(a.times(), b.times())
                         && isNearWindow(a)
@@ -186,11 +236,15 @@ final class SplitPlanner {
         return new Bounds(task.startNanos(), task.endNanos());
     }
 
-    private void addJob(List<SourceFragments> targets) {
+    private void addJob(List<SourceFragments> targets, HashRange range) {
         Map<Object, SourceFragments> compared = new LinkedHashMap<>();
         targets.forEach(target -> compared.put(target.key(), target));
         Bounds times = SourceFragments.timesOf(targets);
-        List<SourceFragments> near = where(source -> FragmentSource.areNear(source.times(), times));
+        List<SourceFragments> near =
+                where(
+                        source ->
+                                FragmentSource.areNear(source.times(), times)
+                                        && rangeOf(source).overlaps(range));
         for (SourceFragments source : near) {
             if (targets.stream().anyMatch(target -> areCompared(target, source))) {
                 compared.putIfAbsent(source.key(), source);
@@ -199,7 +253,8 @@ final class SplitPlanner {
         if (compared.size() > 1) {
             jobs.add(
                     JoinPlanner.jobOn(
-                            new Task.FindSplit(targets.size(), SplitTraces.maxFragments(context)),
+                            new Task.FindSplit(
+                                    targets.size(), SplitTraces.maxFragments(context), range),
                             List.copyOf(compared.values()),
                             times));
         }

@@ -1,9 +1,15 @@
 package io.tempo.querier.frontend.split;
 
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Lists;
+import com.google.common.collect.Multiset;
+import com.google.common.collect.SetMultimap;
+import com.google.common.collect.Sets;
 import com.google.common.primitives.Ints;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
@@ -16,7 +22,6 @@ import io.tempo.querier.job.TraceSubset;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -24,18 +29,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * The split traces of a query that judges whole traces. Scans of sources leave them out, and
  * further jobs join them. They are found newest first, so a search that ends early compares few
- * sources. For the query's thread.
+ * sources.
+ *
+ * <p>They are found in rounds, each of as many hours and hash ranges as fit in half of the memory.
+ * After a round, the caller runs its joins and the scans that are {@linkplain #byKnown ready}, and
+ * lets {@link #release} drop their ids. So the memory does not grow with the query's time or the
+ * traffic. For the query's thread.
  */
 public final class SplitTraces {
 
     /** An id is in the scan of its source and in a job that joins it. */
     private static final long FRAGMENT_BYTES = 2L * TraceId.BYTES;
+
+    /** The results of so many jobs show how many more fit in a round. */
+    private static final int FIRST_JOBS = 16;
 
     private final SplitContext context;
     private final Task.OfTables<?> task;
@@ -43,14 +57,26 @@ public final class SplitTraces {
     private final List<SourceFragments> reachable;
 
     /** The keys of the targets of pending jobs. */
-    private final Set<Object> unknown = new HashSet<>();
+    private final Multiset<Object> unknown = HashMultiset.create();
 
     private final Map<Object, SourceFragments> found = new LinkedHashMap<>();
 
-    /** The keys of the sources that were compared with all their neighbours. */
-    private final Set<Object> compared = new HashSet<>();
+    /** The fragments that the last round has added to {@link #found}. */
+    private final Map<Object, SourceFragments> fresh = new LinkedHashMap<>();
+
+    /** By the key of a source, the ranges in which it was compared with all its neighbours. */
+    private final SetMultimap<Object, HashRange> compared = HashMultimap.create();
+
+    /** The keys of the targets whose traces have all been evaluated, and whose ids were dropped. */
+    private final Set<Object> released = new HashSet<>();
 
     private long fragments;
+
+    /** The most fragments that one job has found; -1 before the first result. */
+    private long largestResult = -1;
+
+    /** The fragments that a job has found in its hash range. */
+    private record Result(PlannedJob job, List<SourceFragments> shares) {}
 
     /** Plans the jobs that find the split traces of a task, without running them yet. */
     public SplitTraces(SplitContext context, Task.OfTables<?> task) throws InterruptedException {
@@ -66,13 +92,15 @@ public final class SplitTraces {
         return ((Scope.Shares) find.job().scope()).shares();
     }
 
-    private static Stream<Object> targetsOf(PlannedJob find) {
-        return sourcesOf(find).stream()
-                .limit(((Task.FindSplit) find.job().task()).targets())
-                .map(SourceFragments::key);
+    private static Task.FindSplit taskOf(PlannedJob find) {
+        return (Task.FindSplit) find.job().task();
     }
 
-    /** A query whose split traces have more fragments is partial. */
+    private static Stream<Object> targetsOf(PlannedJob find) {
+        return sourcesOf(find).stream().limit(taskOf(find).targets()).map(SourceFragments::key);
+    }
+
+    /** A query is partial if it would have to hold more fragments at a time. */
     static int maxFragments(SplitContext context) {
         return Ints.saturatedCast(context.maxPlanBytes() / FRAGMENT_BYTES);
     }
@@ -82,61 +110,113 @@ public final class SplitTraces {
         return pending.isEmpty();
     }
 
-    /** Finds all split traces, for {@link #joins}. */
-    public void findAll() throws InterruptedException {
-        find(Integer.MAX_VALUE, _ -> true);
-    }
-
     /**
-     * Runs so many more jobs that find split traces; returns the jobs that judge these.
+     * Runs a round of up to {@code count} jobs that find split traces, and returns the jobs that
+     * join and evaluate these.
      *
      * @param needed whether traces of a job's time can still change the answer
      */
     public List<PlannedJob> findMore(int count, Predicate<PlannedJob> needed)
             throws InterruptedException {
-        return JoinPlanner.plan(task, find(count, needed));
+        fresh.clear();
+        List<Result> results = new ArrayList<>();
+        boolean allFitted = true;
+        while (allFitted
+                && results.size() < count
+                && !pending.isEmpty()
+                && (results.isEmpty() || room() > 0)) {
+            long fitting = largestResult < 0 ? FIRST_JOBS : room() / Math.max(1, largestResult);
+            allFitted =
+                    find(takeJobs(Math.clamp(fitting, 1, count - results.size()), needed), results);
+        }
+        for (Result result : results) {
+            followChains(result);
+        }
+        return JoinPlanner.plan(task, fresh.values());
     }
 
-    /** Returns the fragments that were not known before. */
-    private Collection<SourceFragments> find(int count, Predicate<PlannedJob> needed)
-            throws InterruptedException {
+    /** The other half of the memory is for the last result of a round, and for chains. */
+    private long room() {
+        return maxFragments(context) / 2 - fragments;
+    }
+
+    private List<PlannedJob> takeJobs(int count, Predicate<PlannedJob> needed) {
         List<PlannedJob> jobs = new ArrayList<>();
         while (jobs.size() < count && !pending.isEmpty()) {
             PlannedJob job = pending.remove();
-            targetsOf(job).forEach(unknown::remove);
             if (needed.test(job)) {
                 jobs.add(job);
-                targetsOf(job).forEach(compared::add);
+            } else {
+                targetsOf(job).forEach(unknown::remove);
             }
         }
-        Map<Object, SourceFragments> fresh = new LinkedHashMap<>();
-        Map<Set<Object>, List<SourceFragments>> atEdges = new LinkedHashMap<>();
-        context.runInOrder(
-                jobs,
-                (job, result) -> {
-                    List<SourceFragments> sources = sourcesOf(job);
-                    List<TraceIds> traces = ((Answer.Ids) result.answer()).bySource();
-                    List<SourceFragments> shares =
-                            IntStream.range(0, traces.size())
-                                    .mapToObj(i -> sources.get(i).with(traces.get(i)))
-                                    .filter(share -> !share.traces().isEmpty())
-                                    .toList();
-                    add(shares, fresh);
-                    Set<Object> keys = Set.copyOf(Lists.transform(sources, SourceFragments::key));
-                    List<SourceFragments> edge =
-                            atEdges.computeIfAbsent(keys, _ -> new ArrayList<>());
-                    shares.stream().filter(one -> !compared.contains(one.key())).forEach(edge::add);
-                });
-        for (var edge : atEdges.entrySet()) {
-            add(
-                    ChainLookup.follow(context, edge.getValue(), reachable.stream(), edge.getKey()),
-                    fresh);
-        }
-        return fresh.values();
+        return jobs;
     }
 
-    private void add(List<SourceFragments> shares, Map<Object, SourceFragments> fresh) {
-        long more = shares.stream().mapToLong(share -> share.traces().size()).sum();
+    /** Adds the results that fit, and returns whether all did. The other jobs are pending again. */
+    private boolean find(List<PlannedJob> jobs, List<Result> results) throws InterruptedException {
+        List<PlannedJob> postponed = new ArrayList<>();
+        context.runInOrder(
+                jobs,
+                (job, answer) -> {
+                    List<SourceFragments> shares = sharesOf(job, taskOf(job).answerOf(answer));
+                    long more = sizeOf(shares);
+                    largestResult = Math.max(largestResult, more);
+                    boolean fits = room() > 0 && fragments + more <= maxFragments(context);
+                    if (!postponed.isEmpty() || (!fits && !results.isEmpty())) {
+                        postponed.add(job);
+                        return;
+                    }
+                    add(shares);
+                    results.add(new Result(job, shares));
+                    targetsOf(job).forEach(unknown::remove);
+                    targetsOf(job).forEach(target -> compared.put(target, taskOf(job).range()));
+                });
+        postponed.reversed().forEach(pending::addFirst);
+        return postponed.isEmpty();
+    }
+
+    private static List<SourceFragments> sharesOf(PlannedJob job, Answer.Ids answer) {
+        List<SourceFragments> sources = sourcesOf(job);
+        HashRange range = taskOf(job).range();
+        return IntStream.range(0, answer.bySource().size())
+                .mapToObj(i -> sources.get(i).with(range.select(answer.bySource().get(i))))
+                .filter(share -> !share.traces().isEmpty())
+                .toList();
+    }
+
+    private static long sizeOf(List<SourceFragments> shares) {
+        return shares.stream().mapToLong(share -> share.traces().size()).sum();
+    }
+
+    /** Looks for further fragments next to those whose neighbours have not been compared. */
+    private void followChains(Result result) throws InterruptedException {
+        HashRange range = taskOf(result.job).range();
+        List<SourceFragments> edge = new ArrayList<>();
+        for (SourceFragments share : result.shares) {
+            Set<HashRange> done = compared.get(share.key());
+            if (!done.contains(range) && !done.contains(HashRange.ALL)) {
+                edge.add(
+                        share.with(
+                                share.traces()
+                                        .filter(
+                                                id ->
+                                                        done.stream()
+                                                                .noneMatch(
+                                                                        one -> one.contains(id)))));
+            }
+        }
+        if (sizeOf(edge) > 0) {
+            Set<Object> searched =
+                    Set.copyOf(Lists.transform(sourcesOf(result.job), SourceFragments::key));
+            add(
+                    ChainLookup.follow(
+                            context, edge, reachable.stream(), searched, range, task.usesIndex()));
+        }
+    }
+
+    private void add(List<SourceFragments> shares) {
+        long more = sizeOf(shares);
         if (fragments > 0 && more > 0 && fragments + more > maxFragments(context)) {
             context.lacks(Task.FindSplit.tooMany(maxFragments(context)));
             return;
@@ -146,12 +226,32 @@ public final class SplitTraces {
             Object key = share.key();
             TraceIds known = tracesOf(key);
             SourceFragments added = share.with(share.traces().filter(id -> !known.contains(id)));
-            if (!added.traces().isEmpty()) {
+            if (!added.traces().isEmpty() && !released.contains(key)) {
                 found.merge(key, added, SplitTraces::union);
                 fresh.merge(key, added, SplitTraces::union);
                 fragments += added.traces().size();
             }
         }
+    }
+
+    /**
+     * Drops the ids that later rounds do not need, if memory is getting short. Call it after the
+     * joins and scans of a round.
+     *
+     * @param scans those that have not run yet
+     */
+    public void release(List<PlannedJob> scans) {
+        if (pending.isEmpty() || fragments <= maxFragments(context) / 4) {
+            return;
+        }
+        fresh.clear();
+        Set<Object> needed = new HashSet<>(unknown.elementSet());
+        scans.stream().flatMap(this::keysOf).forEach(needed::add);
+        released.addAll(Sets.difference(compared.keySet(), needed));
+        // A later job finds a trace again in its neighbours, where it must count as known.
+        pending.forEach(job -> sourcesOf(job).forEach(source -> needed.add(source.key())));
+        found.keySet().removeIf(key -> released.contains(key) || !needed.contains(key));
+        fragments = sizeOf(List.copyOf(found.values()));
     }
 
     private static SourceFragments union(SourceFragments a, SourceFragments b) {
@@ -162,21 +262,39 @@ public final class SplitTraces {
         return found.containsKey(source) ? found.get(source).traces() : TraceIds.NONE;
     }
 
-    /** Returns the jobs that join and evaluate the split traces found so far. */
-    public List<PlannedJob> joins() {
-        return JoinPlanner.plan(task, found.values());
-    }
-
-    /** Returns the jobs that evaluate each fragment in some blocks as if it were a whole trace. */
+    /**
+     * Returns the jobs that evaluate each fragment of the last round in some blocks as if it were a
+     * whole trace.
+     */
     public List<PlannedJob> fragmentsIn(Predicate<BlockMeta> blocks) {
-        return found.values().stream()
+        return fresh.values().stream()
                 .filter(share -> share.source().block().filter(blocks).isPresent())
                 .flatMap(share -> JoinPlanner.plan(task, List.of(share)).stream())
                 .toList();
     }
 
-    /** Returns whether the split traces of a scan's sources have all been found. */
-    public boolean areKnown(PlannedJob scan) {
+    /**
+     * Divides scans by whether the split traces of their sources have all been found. Small blocks
+     * that share a scan are separated if one with split traces would have to wait for another.
+     */
+    public Map<Boolean, List<PlannedJob>> byKnown(List<PlannedJob> scans) {
+        return scans.stream()
+                .flatMap(
+                        scan ->
+                                !areKnown(scan)
+                                                && keysOf(scan)
+                                                        .anyMatch(
+                                                                key ->
+                                                                        found.containsKey(key)
+                                                                                && !unknown
+                                                                                        .contains(
+                                                                                                key))
+                                        ? scan.byBlock().stream()
+                                        : Stream.of(scan))
+                .collect(Collectors.partitioningBy(this::areKnown));
+    }
+
+    private boolean areKnown(PlannedJob scan) {
         return keysOf(scan).noneMatch(unknown::contains);
     }
 

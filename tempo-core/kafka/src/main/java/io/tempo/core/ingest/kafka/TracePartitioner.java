@@ -2,9 +2,9 @@ package io.tempo.core.ingest.kafka;
 
 import com.google.common.collect.Comparators;
 
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.stream.IntStream;
 
@@ -24,11 +24,7 @@ public final class TracePartitioner {
 
     /** For the traces of one tenant. */
     public TracePartitioner(TenantId tenant) {
-        long hash = 0xcbf29ce484222325L;
-        for (byte b : tenant.value().getBytes(StandardCharsets.UTF_8)) {
-            hash = (hash ^ b & 0xFF) * 0x100000001b3L;
-        }
-        tenantHash = hash;
+        tenantHash = HashRange.seedOf(tenant.value());
     }
 
     /**
@@ -39,7 +35,7 @@ public final class TracePartitioner {
      * @param partitions of the topic or of a shard, at least 1
      */
     public int partition(long idHigh, long idLow, int partitions) {
-        long hash = finish(finish(tenantHash ^ idHigh) ^ idLow);
+        long hash = HashRange.hash(tenantHash, idHigh, idLow);
         return (int) Math.unsignedMultiplyHigh(hash, partitions);
     }
 
@@ -64,17 +60,10 @@ public final class TracePartitioner {
         if (size == partitions) {
             return all.toArray();
         }
-        Comparator<Integer> byRank = Comparator.comparingLong(partition -> finish(finish(tenantHash) ^ partition));
+        Comparator<Integer> byRank = Comparator.comparingLong(partition -> HashRange.mix(HashRange.mix(tenantHash) ^ partition));
         return all.boxed().collect(Comparators.greatest(size, byRank)).stream()
                 .mapToInt(Integer::intValue)
                 .sorted()
                 .toArray();
-    }
-
-    private static long finish(long value) {
-        long z = value + 0x9e3779b97f4a7c15L;
-        z = (z ^ z >>> 30) * 0xbf58476d1ce4e5b9L;
-        z = (z ^ z >>> 27) * 0x94d049bb133111ebL;
-        return z ^ z >>> 31;
     }
 }

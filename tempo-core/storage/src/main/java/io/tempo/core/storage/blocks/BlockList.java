@@ -29,7 +29,7 @@ import java.util.function.Consumer;
  */
 public final class BlockList {
 
-    private static final long META_BYTES = 300;
+    private static final long META_BYTES = 340;
     private static final long REPLACED_ID_BYTES = 22;
     private static final long CHECKSUM_BYTES = 20;
 

@@ -15,6 +15,7 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.BigEndian;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.storage.blocks.proto.TenantIndexProto.CompactedMeta;
 import io.tempo.core.storage.blocks.proto.TenantIndexProto.Index;
 import io.tempo.core.storage.blocks.proto.TenantIndexProto.Meta;
@@ -86,6 +87,9 @@ final class TenantIndexProtobuf {
         }
         if (meta.latestStartNanos() != 0) {
             message.setLatestStartNanos(meta.latestStartNanos());
+        }
+        if (!meta.hashRange().equals(HashRange.ALL)) {
+            message.setHashRange(meta.hashRange().toText());
         }
         if (!meta.replaces().isEmpty()) {
             message.setReplaces(bytes(meta.replaces()));
@@ -213,7 +217,8 @@ final class TenantIndexProtobuf {
                 meta.getReplicationFactor(),
                 ids(meta.getReplaces()),
                 meta.getBloomChecksumsList(),
-                meta.getLatestStartNanos());
+                meta.getLatestStartNanos(),
+                HashRange.ofText(meta.getHashRange()));
     }
 
     private static void checkMeta(UUID blockId, String format, long... numbers)

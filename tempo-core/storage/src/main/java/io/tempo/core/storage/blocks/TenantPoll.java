@@ -1,6 +1,7 @@
 package io.tempo.core.storage.blocks;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ForbiddenObjectException;
@@ -58,6 +59,9 @@ final class TenantPoll {
 
     private volatile boolean startsFromFreshIndexes;
 
+    /** The tenants with metas that this process has taken from an index since its last listing. */
+    private final Set<TenantId> takenFromIndex = ConcurrentHashMap.newKeySet();
+
     /**
      * What was found.
      *
@@ -106,6 +110,7 @@ final class TenantPoll {
                     // Its writer stamped it after listing the blocks; a listing takes at most about
                     // an interval.
                     Instant asOf = stored.createdAt().minus(settings.interval());
+                    takenFromIndex.add(tenant);
                     return new Result(stored.blocks(), stored.damaged(), asOf);
                 }
                 metrics.builder(tenant, true);
@@ -282,6 +287,9 @@ final class TenantPoll {
         Map<UUID, BlockMeta> knownLive = new HashMap<>(indexed);
         known.live().forEach(meta -> knownLive.put(meta.blockId(), meta));
         known.unmarked().forEach(meta -> knownLive.put(meta.blockId(), meta));
+        if (takenFromIndex.contains(tenant) || !indexed.isEmpty()) {
+            knownLive.values().removeIf(meta -> ids.live().contains(meta.blockId()) && mayLackRange(meta));
+        }
         Map<UUID, CompactedBlock> knownCompacted = new HashMap<>();
         for (CompactedBlock block : known.compacted()) {
             knownCompacted.put(block.meta().blockId(), block);
@@ -308,11 +316,22 @@ final class TenantPoll {
             }
         }
         Concurrently.forEach(unknown, settings.concurrency(), id -> read(tenant, id, ids, found));
+        takenFromIndex.remove(tenant);
         rereadSuccessors(tenant, unknown, found);
         if (!found.forbidden.isEmpty() && found.live.isEmpty() && found.compacted.isEmpty()) {
             throw found.forbidden.peek(); // it is not a few blocks that may not be read
         }
         return found;
+    }
+
+    /**
+     * Whether a meta from a tenant index must be read again. During a rolling upgrade, version 0.8
+     * drops the hash ranges of new blocks from the indexes that it writes.
+     */
+    private boolean mayLackRange(BlockMeta meta) {
+        return meta.hashRange().equals(HashRange.ALL)
+                && !meta.bloomChecksums().isEmpty()
+                && meta.endTime().isAfter(clock.instant().minus(REMEMBERED));
     }
 
     /**

@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.ForbiddenObjectException;
@@ -567,7 +568,8 @@ class BlockListPollerTest {
                         1,
                         List.of(replaces),
                         List.of(),
-                        0);
+                        0,
+                        HashRange.ALL);
         String key = BlockStore.key(tenant, meta.blockId(), BlockStore.META);
         objects.put(key, BlockMetaJson.write(meta));
         return meta;

@@ -3,6 +3,7 @@ package io.tempo.core.storage.blocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.MutableClock;
 
@@ -170,7 +171,8 @@ class BlockListTest {
                 merged.replicationFactor(),
                 Stream.of(inputs).map(BlockMeta::blockId).toList(),
                 List.of(),
-                0);
+                0,
+                HashRange.ALL);
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.testing.FaultyObjectStore;
@@ -100,6 +101,18 @@ class FirstPollTest {
     }
 
     @Test
+    void anIndexOfVersion08DoesNotHideTheHashRangesOfNewBlocks() throws IOException {
+        publishAndIndex(TenantPoll.MANY_BLOCKS);
+        List<BlockMeta> without =
+                published.stream().map(m -> m.withHashRange(HashRange.ALL)).toList();
+        store.writeIndex(
+                TENANT, new TenantIndex(clock.instant(), new TenantBlocks(without, List.of())));
+
+        assertThat(Set.copyOf(firstPoll(true, false).blocks(TENANT).live()))
+                .isEqualTo(Set.copyOf(published));
+    }
+
+    @Test
     void aMetaThatWasWrittenAfterTheIndexIsRead() throws IOException {
         publishAndIndex(TenantPoll.MANY_BLOCKS);
         UUID damaged = published.getFirst().blockId();
@@ -160,7 +173,8 @@ class FirstPollTest {
                         1,
                         replaces,
                         List.of(7),
-                        0);
+                        0,
+                        new HashRange(1, 2, 3));
         store.publish(meta);
         published.add(meta);
         return meta;

@@ -8,6 +8,7 @@ import com.github.luben.zstd.ZstdInputStream;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.storage.blocks.proto.TenantIndexProto.Index;
 
 import net.jqwik.api.Example;
@@ -177,7 +178,8 @@ class TenantIndexProperties {
                         ? List.of()
                         : List.of(new UUID(random.nextLong(), 1), new UUID(2, random.nextLong())),
                 List.of(random.nextInt()),
-                random.nextBoolean() ? 0 : random.nextLong(Long.MAX_VALUE));
+                random.nextBoolean() ? 0 : random.nextLong(Long.MAX_VALUE),
+                random.nextBoolean() ? HashRange.ALL : HashRange.part(random.nextLong(), 6, random.nextInt(64)));
     }
 
     private static Instant time(Random random) {

@@ -1,0 +1,36 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.index.tracerows.HashIndex;
+
+/**
+ * Joins and counts the selected split traces.
+ *
+ * @param skipped the keys of the traces that the query-frontend counts itself
+ * @param withErrorDetails see {@link CountTraces#withErrorDetails}
+ */
+public record CountSplitTraces(
+        ReadFragments ofSources,
+        SelectedTraces choice,
+        HashIndex skipped,
+        CountPlan plan,
+        boolean withErrorDetails)
+        implements JoinQuery<TraceCounts> {
+
+    @Override
+    public Reducer<TraceCounts> begin() {
+        return new FragmentReducer<>() {
+            @Override
+            TraceCounts finish(FragmentJoin join) {
+                TraceCounts counts = new TraceCounts(plan);
+                TraceCounts.JoinedCounter counter = counts.counter(choice, withErrorDetails);
+                for (int trace = 0; trace < join.size(); trace++) {
+                    if (choice.selects(join.key(trace)) && skipped.find(join.key(trace)) < 0) {
+                        counter.add(JoinedTrace.of(join.fragments(trace)));
+                    }
+                }
+                return counts;
+            }
+        };
+    }
+}

@@ -1,0 +1,158 @@
+package io.tempo.querier.diagnosis.count;
+
+import io.tempo.core.counts.CountPlan;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Expansion;
+import io.tempo.core.index.tracerows.SpanType;
+import io.tempo.core.jobs.RowsMessages;
+import io.tempo.core.traceql.SpanKind;
+
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * The counts that a {@link TraceCounter} has produced, with notes on which of them are uncertain.
+ * Not thread-safe.
+ */
+public final class TraceCounts implements JoinResult {
+
+    private final CountTable countTable;
+    private final ErrorCounts errors = new ErrorCounts();
+    private final StratumSizes strata = new StratumSizes();
+    private final Set<Unsure> unsure = new HashSet<>();
+    private boolean hasConsumersWithoutRoot;
+
+    private record Unsure(String service, String operation) {}
+
+    public TraceCounts(CountPlan plan) {
+        this(new CountTable(plan));
+    }
+
+    private TraceCounts(CountTable countTable) {
+        this.countTable = countTable;
+    }
+
+    public CountTable countTable() {
+        return countTable;
+    }
+
+    public ErrorCounts errors() {
+        return errors;
+    }
+
+    public StratumSizes strata() {
+        return strata;
+    }
+
+    /**
+     * Returns whether an operation has errors in traces whose outcome is only a guess, because they
+     * are stored in several blocks and their spans were not read.
+     */
+    public boolean isUnsureOf(String service, String operation) {
+        return unsure.contains(new Unsure(service, operation));
+    }
+
+    /**
+     * Returns whether some trace begins with a consumer span that is no root. Its message may have
+     * waited for so long that its producer is older than the time that was searched.
+     */
+    public boolean hasConsumersWithoutRoot() {
+        return hasConsumersWithoutRoot;
+    }
+
+    /** Adds the result of a {@link CountTraces} job. */
+    public void add(RowsResult ofWholeTraces) {
+        countTable.add(ofWholeTraces.countTable());
+        errors.add(ofWholeTraces.errors());
+        strata.add(ofWholeTraces.strata());
+    }
+
+    /** Adds the counts of other traces. */
+    public void add(TraceCounts other) {
+        countTable.add(other.countTable);
+        errors.add(other.errors);
+        addUnscaled(other);
+    }
+
+    /** Adds the scaled counts of a sampled block. */
+    public void add(TraceCounts ofBlock, Expansion expansion) {
+        countTable.add(ofBlock.countTable, expansion);
+        errors.add(ofBlock.errors, expansion);
+        addUnscaled(ofBlock);
+    }
+
+    /** The strata are never scaled: traces are drawn from the sampled blocks by their sizes. */
+    private void addUnscaled(TraceCounts other) {
+        strata.add(other.strata);
+        unsure.addAll(other.unsure);
+        hasConsumersWithoutRoot |= other.hasConsumersWithoutRoot;
+    }
+
+    /** Returns a counter for the split traces of a selection. */
+    public JoinedCounter counter(SelectedTraces choice, boolean withErrorDetails) {
+        return new JoinedCounter(
+                choice, new TraceCounter(countTable, errors, strata, withErrorDetails));
+    }
+
+    /** Adds joined traces to the counts. */
+    public final class JoinedCounter {
+        private final SelectedTraces choice;
+        private final TraceCounter counter;
+
+        private JoinedCounter(SelectedTraces choice, TraceCounter counter) {
+            this.choice = choice;
+            this.counter = counter;
+        }
+
+        /** Counts a trace that has passed the filter. */
+        public void add(JoinedTrace trace) {
+            counter.add(trace, choice.weightOfSplit());
+            if (!trace.isSure() && trace.isIn(choice.extent())) {
+                trace.errorsOfFragments()
+                        .forEach(
+                                error ->
+                                        unsure.add(
+                                                new Unsure(
+                                                        error.span().service(),
+                                                        error.span().operation())));
+            }
+            SpanType top = trace.top();
+            hasConsumersWithoutRoot |=
+                    top.kind() == SpanKind.CONSUMER
+                            && !top.isRoot()
+                            && countTable.plan().covers(trace.rows().second(trace.row()));
+        }
+    }
+
+    @Override
+    public long memoryBytes() {
+        return countTable.memoryBytes() + errors.memoryBytes() + strata.memoryBytes();
+    }
+
+    RowsMessages.CountSplitTracesResult toMessage() {
+        var message =
+                RowsMessages.CountSplitTracesResult.newBuilder()
+                        .setCounts(RowsResultCodec.packed(countTable))
+                        .setErrors(errors.toMessage())
+                        .setStrata(strata.toMessage())
+                        .setHasConsumersWithoutRoot(hasConsumersWithoutRoot);
+        unsure.forEach(
+                one ->
+                        message.addUnsureBuilder()
+                                .setService(one.service)
+                                .setOperation(one.operation));
+        return message.build();
+    }
+
+    static TraceCounts of(RowsMessages.CountSplitTracesResult message) throws IOException {
+        TraceCounts counts = new TraceCounts(RowsResultCodec.counts(message.getCounts()));
+        counts.errors.add(ErrorCounts.of(message.getErrors()));
+        counts.strata.add(StratumSizes.of(message.getStrata()));
+        message.getUnsureList()
+                .forEach(
+                        one -> counts.unsure.add(new Unsure(one.getService(), one.getOperation())));
+        counts.hasConsumersWithoutRoot = message.getHasConsumersWithoutRoot();
+        return counts;
+    }
+}

@@ -1,0 +1,33 @@
+package io.tempo.querier.job;
+
+import com.google.common.base.Suppliers;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+
+import io.tempo.querier.diagnosis.count.JoinCodec;
+import io.tempo.querier.diagnosis.count.JoinQuery;
+
+import java.util.function.Supplier;
+
+/** Joins the split traces of the diagnosis among the {@link Scope.Shares} of a job. Immutable. */
+public final class JoinTask implements Task<Answer.Joined> {
+
+    private final JoinQuery<?> query;
+    private final Supplier<HashCode> digest;
+
+    public JoinTask(JoinQuery<?> query) {
+        this.query = query;
+        this.digest =
+                Suppliers.memoize(
+                        () -> Hashing.sha256().hashBytes(JoinCodec.encode(query).toByteArray()));
+    }
+
+    public JoinQuery<?> query() {
+        return query;
+    }
+
+    /** As {@link RowsTask#key}. The query also determines which row groups of a block are read. */
+    public Object key() {
+        return digest.get();
+    }
+}
