@@ -12,6 +12,7 @@ import io.tempo.core.recent.RecentView;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -134,6 +135,7 @@ public final class PartitionReader {
             case RowsTask rows -> RowsRun.of(job, rows, control, scheduler, run -> views.parts().forEach(run::visit));
             case JoinTask _ -> throw new IllegalArgumentException("only queriers join split traces");
             case Task.OfParts<?> parts -> new FragmentsRun(control, new ReadErrors()).ofRecent(job.tenant(), parts, views.parts());
+            case IndexTask<?> _ -> throw new IllegalArgumentException("an index job reads no recent data");
             case Task.OfTraces<?> traces ->
                     TraceRun.of(
                             traces, control, scheduler, run -> views.parts().forEach(run::visit));
@@ -208,7 +210,7 @@ public final class PartitionReader {
                     clock.millis() - lag.toMillis() < 1000 * rows.question().extent().endSecond();
             case Task.OfTraces<?> traces -> lag.compareTo(USUAL_LAG) > 0;
             // The scan of the same query reports the lag.
-            case Task.OfParts<?> _, JoinTask _ -> false;
+            case Task.OfParts<?> _, JoinTask _, IndexTask<?> _ -> false;
         };
     }
 

@@ -9,6 +9,8 @@ import io.tempo.core.split.FragmentReader;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.querier.index.IndexRun;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -83,6 +85,8 @@ public final class Querier implements JobRunner {
                             all.shares(),
                             running,
                             one -> one.scope() instanceof Scope.Partitions ? partitions.run(one, running) : runHere(one, running));
+            case IndexTask<?> _ ->
+                    IndexRun.run(job, indexes, running.account().orElseThrow(), scheduler.maxHeadBytes(), running::checkCancelled);
             case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
                 ReadErrors unreadable = new ReadErrors();
                 FragmentsRun run = new FragmentsRun(running, unreadable);

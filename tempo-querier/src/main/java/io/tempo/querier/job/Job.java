@@ -26,7 +26,7 @@ public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset
      * wait: for a live-store, or for a few pages.
      */
     public boolean isScan() {
-        return !(task instanceof Task.OfTraces) && !(scope instanceof Scope.Partitions);
+        return !(task instanceof Task.OfTraces || task instanceof IndexTask || scope instanceof Scope.Partitions);
     }
 
     /** Whether several partitions share it, which could have a job each. */
@@ -36,6 +36,10 @@ public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset
 
     /** The features that a process needs to run it. None for the jobs that version 0.8 knows. */
     public Set<JobFeature> requiredFeatures() {
-        return task instanceof JoinTask ? Set.of(JobFeature.RANGE_JOINS) : Set.of();
+        return switch (task) {
+            case IndexTask<?> _ -> Set.of(JobFeature.INDEX_JOBS);
+            case JoinTask _ -> Set.of(JobFeature.RANGE_JOINS);
+            default -> Set.of();
+        };
     }
 }

@@ -13,7 +13,10 @@ public enum JobFeature {
     ROWS_MESSAGES(0),
 
     /** Runs a {@link JoinTask}. */
-    RANGE_JOINS(8);
+    RANGE_JOINS(1),
+
+    /** Runs jobs that read index files. */
+    INDEX_JOBS(8);
 
     /** The features of this release. */
     public static final Set<JobFeature> ALL = Set.of(values());

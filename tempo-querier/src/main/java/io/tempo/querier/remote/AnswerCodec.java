@@ -25,6 +25,7 @@ import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.querier.diagnosis.count.JoinCodec;
+import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResultCodec;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
@@ -54,6 +55,15 @@ final class AnswerCodec {
 
     /** A result as message, its job's id not set. */
     static JobDone.Builder encode(JobResult result, Job job) {
+        return encode(result, job.task() instanceof RowsTask rows ? Optional.of(rows.question()) : Optional.empty());
+    }
+
+    /** Likewise, for any result but that of a query on rows, whose message depends on the query. */
+    static JobDone.Builder encode(JobResult result) {
+        return encode(result, Optional.empty());
+    }
+
+    private static JobDone.Builder encode(JobResult result, Optional<RowsQuery> query) {
         JobWork work = result.work();
         JobDone.Builder done =
                 JobDone.newBuilder()
@@ -81,8 +91,10 @@ final class AnswerCodec {
             }
             case Answer.Series series ->
                     done.setSeries(ByteString.copyFrom(series.series().toBytes()));
-            case Answer.Rows rows -> done.setRowsResult(RowsResultCodec.encode(((RowsTask) job.task()).question(), rows.rows()));
+            case Answer.Rows rows -> done.setRowsResult(RowsResultCodec.encode(query.orElseThrow(), rows.rows()));
             case Answer.Joined joined -> done.setJoinResult(JoinCodec.encode(joined.result()));
+            case Answer.Selection selection -> done.setSelection(IndexAnswerCodec.encode(selection));
+            case Answer.Sums sums -> done.setSums(IndexAnswerCodec.encode(sums));
             case Answer.Ids ids -> done.setIds(SplitCodec.encode(ids));
             case Answer.Places places -> done.setPlaces(places(places));
             case Answer.Spans spans -> done.setSpans(spans(spans));
@@ -230,6 +242,8 @@ final class AnswerCodec {
             }
             case ROWS_RESULT, ROWS -> rows(done);
             case JOIN_RESULT -> joined(done);
+            case SELECTION -> IndexAnswerCodec.decode(done.getSelection(), job);
+            case SUMS -> IndexAnswerCodec.decode(done.getSums(), job);
             case IDS -> SplitCodec.decode(done.getIds());
             case PLACES -> places(done.getPlaces());
             case SPANS -> spans(done.getSpans());

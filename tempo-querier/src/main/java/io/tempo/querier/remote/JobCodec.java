@@ -27,6 +27,7 @@ import io.tempo.core.traceql.metrics.SeriesEncoding;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.count.JoinCodec;
 import io.tempo.querier.diagnosis.count.RowsQueryCodec;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.Positions;
@@ -66,6 +67,7 @@ final class JobCodec {
             case SeriesTask task -> message.setSeries(series(task));
             case RowsTask task -> message.setRowsQuery(task.message());
             case JoinTask task -> message.setJoinQuery(JoinCodec.encode(task.query()));
+            case IndexTask<?> task -> message.setIndex(IndexJobCodec.encode(task, job.tenant()));
             case TagNamesTask task -> message.setNames(names(task));
             case TagValuesTask task -> message.setValues(values(task));
             case Task.OfParts<?> _ -> message.setFind(FindTracesMessage.getDefaultInstance());
@@ -225,6 +227,7 @@ final class JobCodec {
             case SERIES -> series(message.getSeries());
             case ROWS_QUERY, ROWS -> rows(message);
             case JOIN_QUERY -> join(message);
+            case INDEX -> IndexJobCodec.decode(message.getIndex(), new TenantId(message.getTenant()));
             case NAMES -> names(message.getNames());
             case VALUES -> values(message.getValues());
             case FIND ->

@@ -180,6 +180,11 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
         }
 
         @Override
+        public synchronized String name() {
+            return name;
+        }
+
+        @Override
         public Set<JobFeature> features() {
             return features;
         }

@@ -11,6 +11,7 @@ import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JoinTask;
@@ -53,7 +54,7 @@ final class SplitCodec {
                             .setHashRange(list.idsIn().map(HashRange::toText).orElse(""))
                             .setWithRanges(list.withRanges());
             case Task.ReadRecent read -> split.setReadRecent(bytes(read.ids()));
-            case Task.OfTables<?> _, Task.OfTraces<?> _, RowsTask _, JoinTask _ -> {}
+            case Task.OfTables<?> _, Task.OfTraces<?> _, RowsTask _, JoinTask _, IndexTask<?> _ -> {}
         }
         if (job.scope() instanceof Scope.Shares all) {
             for (SourceFragments share : all.shares()) {

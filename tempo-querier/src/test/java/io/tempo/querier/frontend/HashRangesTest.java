@@ -366,6 +366,7 @@ final class HashRangesTest {
     }
 
     @Test
+    @FullSuite
     void afterThePartitionsOrTheShardSizeHaveChanged() throws Exception {
         assertAnswers(store(spans, 4, section -> section < 1 ? 4 : section < 3 ? 16 : 8, 1));
         assertThat(jobs).anyMatch(job -> job.task() instanceof JoinTask);

@@ -170,7 +170,7 @@ final class RowsWireTest {
         List<String> fields = new ArrayList<>();
         RowsMessages.getDescriptor().getMessageTypes().forEach(message -> addFields(message, fields));
         assertThat(fields).containsAll(Resources.readLines(getClass().getResource("rows-fields.txt"), StandardCharsets.UTF_8));
-        assertThat(JobFeature.toMask(Set.of(JobFeature.ROWS_MESSAGES, JobFeature.RANGE_JOINS))).isEqualTo(0x101);
+        assertThat(JobFeature.toMask(Set.of(JobFeature.ROWS_MESSAGES, JobFeature.RANGE_JOINS))).isEqualTo(0b11);
     }
 
     private static void addFields(Descriptors.Descriptor message, List<String> fields) {
