@@ -3,6 +3,7 @@ package io.tempo.backend.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.HashRange;
 
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +33,8 @@ class BlockJobTest {
                 1,
                 List.of(),
                 List.of(),
-                0);
+                0,
+                HashRange.ALL);
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.memory.QueryMemory;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
@@ -469,7 +470,8 @@ public final class FrontendKit {
         BlockMeta meta =
                 new BlockMeta(
                         "vParquet5", new UUID(7, 1000L * block), "t", Instant.EPOCH, Instant.EPOCH,
-                        1, 1, 1, rowGroup + 1, 1, 1, List.of(), 1, List.of(), List.of(), 0);
+                        1, 1, 1, rowGroup + 1, 1, 1, List.of(), 1, List.of(), List.of(), 0,
+                        HashRange.ALL);
         return new Scope.StoredBlock(meta, rowGroup, rowGroup + 1);
     }
 }

@@ -10,6 +10,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.job.Answer;
@@ -88,7 +89,8 @@ final class LargeBlockListTest {
                             1,
                             List.of(),
                             List.of(),
-                            0));
+                            0,
+                            HashRange.ALL));
             files.add(
                     new IndexEntry(
                             BlockStore.key(IndexKit.TENANT, id, IndexStore.BLOCK_INDEX),
