@@ -141,7 +141,8 @@ class ArchitectureTest {
         mayUse("querier.frontend.split", "querier", "querier.job", "querier.frontend.index");
         mayUse("querier.frontend", "querier", "querier.job", "querier.diagnosis.count", "querier.index", "querier.frontend.index", "querier.frontend.split");
         mayUse("querier", "querier", "querier.job", "querier.index", "querier.diagnosis.count");
-        mayUse("querier.remote", "querier", "querier", "querier.frontend", "querier.job", "querier.diagnosis.count");
+        mayUse("querier.remote.v08", "querier", "querier.job", "querier.diagnosis.count");
+        mayUse("querier.remote", "querier", "querier", "querier.frontend", "querier.job", "querier.diagnosis.count", "querier.remote.v08");
         slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
     }
 

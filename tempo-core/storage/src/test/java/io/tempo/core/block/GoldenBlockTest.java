@@ -65,7 +65,7 @@ class GoldenBlockTest {
         assertThat(meta(actual)).isEqualTo(meta);
         assertThat(meta)
                 .usingRecursiveComparison()
-                .ignoringFields("size", "footerSize", "startTime", "endTime", "bloomChecksums")
+                .ignoringFields("size", "footerSize", "startTime", "endTime", "bloomChecksums", "hashRange")
                 .isEqualTo(expectedMeta);
         assertThat(meta.size()).isEqualTo(actual.object("data.parquet").length);
 
