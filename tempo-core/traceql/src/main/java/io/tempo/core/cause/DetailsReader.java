@@ -149,7 +149,9 @@ public final class DetailsReader {
                         && tree.children(span).length == 0);
         List<SpanError> above = cause.above(span);
         if (!own.hasText()) {
-            ErrorChain.reasonFor(own, above, texts)
+            List<SpanError> explained =
+                    above.stream().map(one -> SpanError.of(tree, texts, one.span())).toList();
+            ErrorChain.reasonFor(own, explained, texts)
                     .ifPresent(reason -> error.setMessage(SpanError.cut(reason)));
         }
         if (hint == DetailsHint.ERRORS && withChain) {
@@ -171,6 +173,14 @@ public final class DetailsReader {
             error.setWaitingFor(
                     (Services.nameIn(texts.service(awaited)) + " " + texts.operation(awaited))
                             .strip());
+        }
+        if (hint == DetailsHint.ERRORS) {
+            own.withoutLog()
+                    .map(alone -> ErrorKey.masked(alone.toProto(true).clearFilter().build()))
+                    .ifPresent(
+                            alone ->
+                                    error.setWithoutLog(
+                                            alone.setWaitingFor(error.getWaitingFor())));
         }
         return error.setServiceName(service(own.span()))
                 .setUncertain(cause.isUncertain(span))

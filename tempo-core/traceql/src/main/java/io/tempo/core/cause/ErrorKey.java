@@ -73,6 +73,21 @@ public record ErrorKey(
                 error.getWaitingFor().isEmpty() ? error.getMessage() : "");
     }
 
+    /**
+     * As {@link #ofMasked}, but without what a log record adds. Incidents use this key, since a
+     * record may reach the block of its span only with a later compaction.
+     */
+    public static ErrorKey ofSpanAlone(TraceCause error) {
+        return ofMasked(error.hasWithoutLog() ? error.getWithoutLog() : error);
+    }
+
+    /** The TraceQL condition for a masked message, in the field from which it was read. */
+    public static String messageCondition(String field, String masked) {
+        return field.equals(RootCause.FIELD)
+                ? Masks.containing(field, masked)
+                : Masks.condition(field, masked);
+    }
+
     public ErrorKey withOtherMessages() {
         return new ErrorKey(service, operation, exceptionType, code, peer, OTHER_MESSAGES);
     }
