@@ -54,7 +54,11 @@ final class SplitCodec {
                             .setHashRange(list.idsIn().map(HashRange::toText).orElse(""))
                             .setWithRanges(list.withRanges());
             case Task.ReadRecent read -> split.setReadRecent(bytes(read.ids()));
-            case Task.OfTables<?> _, Task.OfTraces<?> _, RowsTask _, JoinTask _, IndexTask<?> _ -> {}
+            case Task.OfTables<?> _,
+                    Task.OfTraces<?> _,
+                    RowsTask _,
+                    JoinTask _,
+                    IndexTask<?> _ -> {}
         }
         if (job.scope() instanceof Scope.Shares all) {
             for (SourceFragments share : all.shares()) {

@@ -88,7 +88,7 @@ final class HashRangesTest {
             List.of(
                     "{ name = `order` } >> { name = `charge` } | count_over_time() by (status)",
                     "{ span:callTarget != `` } | count_over_time() by (span:parentService,"
-                        + " span:service)");
+                            + " span:service)");
 
     private static SpanColumns spans;
     private static Map<String, Object> expected;

@@ -168,15 +168,24 @@ final class RowsWireTest {
     @Test
     void releasedFieldsKeepTheirNumbersAndTypes() throws IOException {
         List<String> fields = new ArrayList<>();
-        RowsMessages.getDescriptor().getMessageTypes().forEach(message -> addFields(message, fields));
-        assertThat(fields).containsAll(Resources.readLines(getClass().getResource("rows-fields.txt"), StandardCharsets.UTF_8));
-        assertThat(JobFeature.toMask(Set.of(JobFeature.ROWS_MESSAGES, JobFeature.RANGE_JOINS))).isEqualTo(0b11);
+        RowsMessages.getDescriptor()
+                .getMessageTypes()
+                .forEach(message -> addFields(message, fields));
+        assertThat(fields)
+                .containsAll(
+                        Resources.readLines(
+                                getClass().getResource("rows-fields.txt"), StandardCharsets.UTF_8));
+        assertThat(JobFeature.toMask(Set.of(JobFeature.ROWS_MESSAGES, JobFeature.RANGE_JOINS)))
+                .isEqualTo(0b11);
     }
 
     private static void addFields(Descriptors.Descriptor message, List<String> fields) {
         for (Descriptors.FieldDescriptor field : message.getFields()) {
             String type = field.getType() + (field.isRepeated() ? "[]" : "");
-            fields.add("%s.%s %d %s".formatted(message.getName(), field.getName(), field.getNumber(), type));
+            fields.add(
+                    "%s.%s %d %s"
+                            .formatted(
+                                    message.getName(), field.getName(), field.getNumber(), type));
         }
         message.getNestedTypes().forEach(nested -> addFields(nested, fields));
     }
