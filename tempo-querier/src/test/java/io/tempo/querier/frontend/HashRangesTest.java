@@ -135,7 +135,7 @@ final class HashRangesTest {
                     .name("charge")
                     .kind(2)
                     .status(status, status == 0 ? "" : "card declined")
-                    .time(start + 2000, (isLate ? 80 : 20) * 1_000_000)
+                    .time(start + 2000, (isLate ? 80 : 20) * 1_000_000L)
                     .attribute("n", (long) random.nextInt(40))
                     .end();
             if (random.nextBoolean()) {

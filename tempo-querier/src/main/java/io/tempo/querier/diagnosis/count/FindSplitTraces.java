@@ -18,6 +18,8 @@ public record FindSplitTraces(ListOrphans ofSources, long maxRows)
     public static final long ROW_BYTES = 30;
 
     /**
+     * The traces that may be split.
+     *
      * @param rows how many rows the sources have listed
      * @param orphans empty if these were too many
      */

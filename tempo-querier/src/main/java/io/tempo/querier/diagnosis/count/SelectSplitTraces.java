@@ -79,6 +79,8 @@ public record SelectSplitTraces(
     public record Fragments(int source, TraceRows rows) {}
 
     /**
+     * The fragments of the wanted traces.
+     *
      * @param isCut whether more traces than the limit were wanted
      */
     public record Result(List<Fragments> bySource, boolean isCut) implements JoinResult {
