@@ -18,6 +18,7 @@ import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.index.DayFileSums;
 import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.SearchTask;
@@ -240,7 +241,7 @@ final class QuerySession implements AutoCloseable {
     }
 
     private static boolean counts(Task<?> task) {
-        return task instanceof SeriesTask || task instanceof RowsTask;
+        return task instanceof SeriesTask || task instanceof RowsTask || task instanceof JoinTask;
     }
 
     /** Runs as many jobs at a time as is configured for the kind of their task. */

@@ -11,6 +11,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.storage.blocks.BlockList;
@@ -359,7 +360,8 @@ final class GroupedQueriesTest {
                             1,
                             List.of(),
                             List.of(),
-                            0));
+                            0,
+                            HashRange.ALL));
         }
         SearchTask task =
                 new SearchTask(

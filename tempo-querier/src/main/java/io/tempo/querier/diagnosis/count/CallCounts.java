@@ -4,15 +4,16 @@ import com.google.common.collect.Iterables;
 
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.counts.CountPlan;
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.tracerows.BoundarySpan;
+import io.tempo.core.index.tracerows.Durations;
 import io.tempo.core.index.tracerows.SpanType;
 import io.tempo.core.index.tracerows.TraceRows;
+import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.SpanKind;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,9 +28,11 @@ import java.util.function.ToDoubleFunction;
  */
 public final class CallCounts {
     private static final int GROUP_BYTES = 200;
+    private static final int KEY_BYTES = 24;
     private static final String UNKNOWN = new CallTarget(CallTarget.Kind.EXTERNAL, "", "").text();
 
     private final Map<Group, Histogram> groups = new HashMap<>();
+    private final List<Long> sharedIdTraces = new ArrayList<>();
 
     /**
      * The key under which spans are counted together.
@@ -56,17 +59,22 @@ public final class CallCounts {
         return Collections.unmodifiableMap(groups);
     }
 
-    private Histogram of(Group group) {
+    private Histogram histogramOf(Group group) {
         return groups.computeIfAbsent(group, _ -> new Histogram());
     }
 
     /** Adds the counts of other spans, each of which represents {@code weight} times as many. */
     public void add(CallCounts other, double weight) {
+        sharedIdTraces.addAll(other.sharedIdTraces);
         if (weight > 0) {
             other.groups.forEach(
                     (group, durations) ->
                             durations.forEach(
-                                    of(new Group(group.service, group.call, weight * group.weight))
+                                    histogramOf(
+                                                    new Group(
+                                                            group.service,
+                                                            group.call,
+                                                            weight * group.weight))
                                             ::add));
         }
     }
@@ -118,11 +126,11 @@ public final class CallCounts {
             SpanType type = rows.spanType(number);
             double each = weight * type.adjustedCount();
             if (type.call() != null) {
-                calls[number] = of(new Group(type.service(), type.call(), each));
+                calls[number] = histogramOf(new Group(type.service(), type.call(), each));
             }
             if (type.isEntry() && type.kind() != SpanKind.CLIENT) {
                 SpanType.Call none = new SpanType.Call("", "", type.outcome());
-                requests[number] = of(new Group(type.service(), none, each));
+                requests[number] = histogramOf(new Group(type.service(), none, each));
             }
         }
     }
@@ -144,6 +152,9 @@ public final class CallCounts {
             }
             List<FragmentJoin.Fragment> fragments = join.fragments(trace);
             OrphanParents boundarySpans = new OrphanParents(fragments);
+            if (SharedIdCalls.areIn(boundarySpans)) {
+                sharedIdTraces.add(join.key(trace));
+            }
             Set<BoundarySpan> answered = new HashSet<>();
             List<OrphanParents.Orphan> misplaced = SharedIdCalls.misplacedServers(boundarySpans);
             for (OrphanParents.Orphan server : misplaced) {
@@ -190,6 +201,13 @@ public final class CallCounts {
         }
     }
 
+    /** The keys of the traces in which {@link #addLinks} has found {@link SharedIdCalls}. */
+    public KeyBloomFilter sharedIdTraces() {
+        KeyBloomFilter traces = new KeyBloomFilter(sharedIdTraces.size());
+        sharedIdTraces.forEach(traces::add);
+        return traces;
+    }
+
     private static boolean answers(SpanType child, SpanType parent) {
         return !child.service().equals(parent.service())
                 || ((child.kind() == SpanKind.SERVER || child.kind() == SpanKind.CLIENT)
@@ -217,14 +235,14 @@ public final class CallCounts {
                         parent.service(),
                         target.text(),
                         (parentIsWorse ? parent : child).outcome());
-        of(new Group(child.service(), call, weight * child.adjustedCount()))
+        histogramOf(new Group(child.service(), call, weight * child.adjustedCount()))
                 .add(span.duration(), 1);
     }
 
     private void subtract(BoundarySpan span, double weight) {
         SpanType type = span.type();
         if (weight != 0) {
-            of(new Group(type.service(), type.call(), -weight * type.adjustedCount()))
+            histogramOf(new Group(type.service(), type.call(), -weight * type.adjustedCount()))
                     .add(span.duration(), 1);
         }
     }
@@ -242,39 +260,57 @@ public final class CallCounts {
         if (!call.parentService().isEmpty() && !call.parentService().equals(type.service())) {
             String proxy = new CallTarget(CallTarget.Kind.SERVICE, "", "").text();
             SpanType.Call answer = new SpanType.Call(call.parentService(), proxy, call.outcome());
-            of(new Group(type.service(), answer, each)).add(span.duration(), 1);
+            histogramOf(new Group(type.service(), answer, each)).add(span.duration(), 1);
         }
     }
 
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
-        return groups.values().stream().mapToLong(one -> GROUP_BYTES + one.memoryBytes()).sum();
+        return groups.values().stream().mapToLong(one -> GROUP_BYTES + one.memoryBytes()).sum()
+                + (long) KEY_BYTES * sharedIdTraces.size();
     }
 
-    void write(PageOutput out) {
-        out.writeVarint(groups.size());
+    /** Returns the message that sends these counts to another process. */
+    public RowsMessages.Calls toMessage() {
+        RowsMessages.Calls.Builder message = RowsMessages.Calls.newBuilder();
         groups.forEach(
                 (group, durations) -> {
-                    out.writeText(group.service);
-                    out.writeText(group.call.parentService());
-                    out.writeText(group.call.target());
-                    out.writeVarint(group.call.outcome().ordinal());
-                    out.writeDouble(group.weight);
-                    durations.write(out);
+                    var one =
+                            message.addGroupsBuilder()
+                                    .setService(group.service)
+                                    .setParentService(group.call.parentService())
+                                    .setTarget(group.call.target())
+                                    .setOutcome(group.call.outcome().ordinal())
+                                    .setWeight(group.weight);
+                    durations.forEach((bucket, count) -> one.addBuckets(bucket).addCounts(count));
                 });
+        return message.addAllSharedIdTraces(sharedIdTraces).build();
     }
 
-    static CallCounts read(PageInput in) throws IOException {
+    /**
+     * Returns the counts of a message.
+     *
+     * @throws IOException if it is invalid
+     */
+    public static CallCounts of(RowsMessages.Calls message) throws IOException {
         CallCounts counts = new CallCounts();
+        counts.sharedIdTraces.addAll(message.getSharedIdTracesList());
         SpanOutcome[] outcomes = SpanOutcome.values();
-        for (int left = in.readCount(); left > 0; left--) {
-            String service = in.readText();
+        for (RowsMessages.Calls.Group one : message.getGroupsList()) {
+            int outcome = RowsQueryCodec.index(one.getOutcome(), outcomes.length, "span outcome");
             SpanType.Call call =
-                    new SpanType.Call(
-                            in.readText(),
-                            in.readText(),
-                            outcomes[in.readVarint(outcomes.length - 1)]);
-            counts.of(new Group(service, call, in.readDouble())).read(in);
+                    new SpanType.Call(one.getParentService(), one.getTarget(), outcomes[outcome]);
+            Histogram durations =
+                    counts.histogramOf(new Group(one.getService(), call, one.getWeight()));
+            if (one.getBucketsCount() != one.getCountsCount()) {
+                throw new IOException("expected one count for each duration bucket of a call");
+            }
+            for (int i = 0; i < one.getBucketsCount(); i++) {
+                durations.add(
+                        RowsQueryCodec.index(
+                                one.getBuckets(i), Durations.BUCKETS, "duration bucket"),
+                        one.getCounts(i));
+            }
         }
         return counts;
     }

@@ -6,7 +6,6 @@ import io.tempo.querier.diagnosis.count.OrphanParents.Orphan;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 /**
  * Finds the calls that a block misreads in Zipkin's model, where a server span has the id and the
@@ -14,26 +13,12 @@ import java.util.stream.IntStream;
  * id of A's client span. So a block without B's spans counts a call from A to C, and C's span is no
  * orphan there. Only all spans of the trace show this.
  */
-public final class SharedIdCalls {
+final class SharedIdCalls {
 
     private SharedIdCalls() {}
 
-    /** The keys of the traces in which an orphan has the id of a client span in another block. */
-    public static KeyBloomFilter tracesIn(FragmentJoin join) {
-        long[] keys =
-                IntStream.range(0, join.size())
-                        .filter(trace -> join.isSplit(trace) && hasSharedId(join, trace))
-                        .mapToLong(join::key)
-                        .toArray();
-        KeyBloomFilter traces = new KeyBloomFilter(keys.length);
-        for (long key : keys) {
-            traces.add(key);
-        }
-        return traces;
-    }
-
-    private static boolean hasSharedId(FragmentJoin join, int trace) {
-        OrphanParents spans = new OrphanParents(join.fragments(trace));
+    /** Whether an orphan has the id of a client span in another block. */
+    static boolean areIn(OrphanParents spans) {
         return spans.orphans().stream().anyMatch(orphan -> spans.clientWithIdOf(orphan) != null);
     }
 
