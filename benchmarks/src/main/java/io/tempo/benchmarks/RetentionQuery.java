@@ -160,7 +160,7 @@ record RetentionQuery(
                 has("/series", OUTAGE_SERVICE));
         queries.add(
                 "UI: settings",
-                "/settings?",
+                "/ui/settings?",
                 response -> require(!response.isEmpty(), "the response is empty"));
         queries.add(
                 "UI: settled time",

@@ -255,10 +255,12 @@ final class WholeTraces {
                 start = Math.max(start, task.startNanos());
                 end = Math.min(end, task.endNanos());
             }
-            ranges.add(new Bounds(start, end));
+            Bounds own = new Bounds(start, end);
+            // The matches are ordered by time. The blocks between distant ones need not be asked.
+            boolean isNearLast = !ranges.isEmpty() && FragmentSource.areNear(ranges.getLast(), own);
+            ranges.add(isNearLast ? ranges.removeLast().union(own) : own);
         }
-        return Stream.concat(ranges.stream().reduce(Bounds::union).stream(), ends.stream())
-                .toList();
+        return Stream.concat(ranges.stream(), ends.stream()).toList();
     }
 
     private static boolean isNear(BlockMeta block, List<Bounds> times) {
