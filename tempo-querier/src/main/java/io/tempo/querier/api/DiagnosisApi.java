@@ -93,6 +93,9 @@ final class DiagnosisApi {
         Selection selection =
                 selection(Parameters.NONE.with("q", parameters.params().get("q")), caller);
         Set<Incidents.Detail> details = details(parameters);
+        if (parameters.bool("chart", false)) {
+            details.add(Incidents.Detail.CHART);
+        }
         IncidentReport report =
                 answer(
                         parameters,

@@ -82,20 +82,26 @@ final class AnomalyDetector {
      */
     private static final int MAX_POOLED = 500;
 
+    /**
+     * If this share of a route's requests fails, the durations of that time are no baseline, since
+     * failed requests often end at once.
+     */
+    private static final double OUTAGE_SHARE = 0.25;
+
     private final SeriesSet series;
+    private final CallGraph graph;
     private final List<Anomaly> found = new ArrayList<>();
+    private final List<ErrorAnomaly> outages = new ArrayList<>();
 
-    private AnomalyDetector(SeriesSet series) {
+    private AnomalyDetector(SeriesSet series, CallGraph graph) {
         this.series = series;
-    }
-
-    static List<Anomaly> in(SeriesSet series) throws InterruptedException {
-        return in(series, Set.of());
+        this.graph = graph;
     }
 
     /** Finds the anomalies, but looks for no slowdowns in the {@code skipped} series. */
-    static List<Anomaly> in(SeriesSet series, Set<SeriesKey> skipped) throws InterruptedException {
-        AnomalyDetector anomalies = new AnomalyDetector(series);
+    static List<Anomaly> in(SeriesSet series, CallGraph graph, Set<SeriesKey> skipped) throws InterruptedException {
+        AnomalyDetector anomalies = new AnomalyDetector(series, graph);
+        series.services().forEach(anomalies::addErrors);
         for (var group : series.ofAllRoutes().entrySet()) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
@@ -106,7 +112,6 @@ final class AnomalyDetector {
                         group.getValue().stream().filter(key -> !skipped.contains(key)).toList());
             }
         }
-        series.services().forEach(anomalies::addErrors);
         return anomalies.found;
     }
 
@@ -162,29 +167,54 @@ final class AnomalyDetector {
                         keys.stream()
                                 .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
                                 .toList());
-        for (ChangePointSearch.Run run : ChangePointSearch.in(signal, series.grid(), LONG_MILLIS)) {
+        for (ChangePointSearch.Run run : ChangePointSearch.in(signal, series.grid(), LONG_MILLIS, List.of())) {
             boolean fails =
                     failures.stored(run.from(), run.to())
                             >= FAILING_SHARE * errors.stored(run.from(), run.to());
-            Anomaly.Level inside = levelOf(run);
-            RequestSums bad = inside.some();
+            Share inside = Share.of(run.usual().limits(), run.from(), run.to());
+            RequestSums bad = inside.bad();
             boolean isHarmful =
                     fails
                             ? (bad.stored() >= LEAST_REQUESTS || bad.millis() >= LONG_MILLIS)
-                                    && (inside.share() >= FAILED_SHARE
+                                    && (inside.value() >= FAILED_SHARE
                                             || bad.requests() >= MANY_FAILURES)
                             : bad.stored() >= LEAST_OTHER_ERRORS
-                                    && inside.share() >= OTHER_ERROR_SHARE
+                                    && inside.value() >= OTHER_ERROR_SHARE
                                     && ChangePointSearch.isKnown(run.usual());
-            found.add(
-                    anomalyOf(
-                            fails ? Anomaly.Kind.FAILURES : Anomaly.Kind.OTHER_ERRORS,
+            // The anomaly covers its first and last time step only in part, so the steps between
+            // them may show its error rate better.
+            Share inner = Share.of(run.usual().limits(), run.from() + 1, run.to() - 1);
+            boolean isClearer =
+                    inner.bad().stored() >= LEAST_REQUESTS && inner.value() > inside.value();
+            ErrorAnomaly anomaly =
+                    new ErrorAnomaly(
                             subject,
-                            run,
-                            bad.requests() - run.usual().share() * inside.all().requests(),
+                            periodOf(run),
+                            run.usual().limits().buckets(),
                             isHarmful,
-                            run.usual().bad()));
+                            fails,
+                            bad.requests() - run.usual().share() * inside.all().requests(),
+                            new Share(run.usual().all(), run.usual().bad()),
+                            isClearer ? inner : inside);
+            found.add(anomaly);
+            if (fails && isHarmful && inside.value() >= OUTAGE_SHARE) {
+                outages.add(anomaly);
+            }
         }
+    }
+
+    /** Returns the outages of a series' route, of its service, and of the services it calls. */
+    private List<Period> outagesOf(SeriesKey key) {
+        CallGraph.Node own = CallGraph.service(key.service());
+        return outages.stream()
+                .filter(
+                        one ->
+                                one.subject().route().isEmpty()
+                                        ? graph.leadsTo(own, CallGraph.service(one.subject().service()))
+                                        : one.subject().service().equals(key.service())
+                                                && one.subject().route().equals(key.route()))
+                .map(Anomaly::period)
+                .toList();
     }
 
     private void addDelays(SeriesKey ofAll, List<SeriesKey> routes) {
@@ -212,9 +242,10 @@ final class AnomalyDetector {
      */
     private void addDelaysOf(SeriesKey subject, Map<SeriesKey, TimeSeries> members) {
         List<Anomaly> kept = new ArrayList<>();
+ List<Period> excluded = outagesOf(subject);
         for (Signal signal : DelaySignal.of(members, series.grid())) {
             for (ChangePointSearch.Run run :
-                    ChangePointSearch.in(signal, series.grid(), Double.POSITIVE_INFINITY)) {
+                    ChangePointSearch.in(signal, series.grid(), Double.POSITIVE_INFINITY, excluded)) {
                 Anomaly anomaly = delayOf(subject, members, run);
                 double known =
                         kept.stream()
@@ -222,7 +253,7 @@ final class AnomalyDetector {
                                         one ->
                                                 one.isHarmful()
                                                         && one.from() < anomaly.to()
-                                                        && anomaly.from() < one.to())
+                                                        && anomaly.from() < one.to() && Fault.isOneLevel(one, anomaly))
                                 .mapToDouble(Anomaly::harm)
                                 .sum();
                 if (anomaly.harm() > 0 && known < MOST * anomaly.harm()) {
@@ -236,8 +267,8 @@ final class AnomalyDetector {
     private Anomaly delayOf(
             SeriesKey subject, Map<SeriesKey, TimeSeries> members, ChangePointSearch.Run run) {
         Baseline usual = run.usual();
-        Anomaly.Level inside = levelOf(run);
-        double unusual = 1 - usual.share() / inside.share();
+        Share inside = Share.of(usual.limits(), run.from(), run.to());
+ double unusual = 1 - usual.share() / inside.value();
         double added = 0;
         double usualTime = 0;
         RequestSums good = RequestSums.NONE;
@@ -273,53 +304,19 @@ final class AnomalyDetector {
         }
         boolean isHarmful =
                 ChangePointSearch.isKnown(usual)
-                        && inside.some().stored() >= LEAST_REQUESTS
+                        && inside.bad().stored() >= LEAST_REQUESTS
                         && (run.badSteps() >= LEAST_SLOW_STEPS || added >= 2 * LONG_MILLIS)
                         && (added >= LEAST_ADDED_MILLIS
-                                || (inside.share() >= 0.5
-                                        && inside.some().stored() >= LEAST_PREVAILING))
+                                || (inside.value() >= 0.5
+                                        && inside.bad().stored() >= LEAST_PREVAILING))
                         && (added >= ADDED_SHARE * usualTime
-                                || added >= HANG_MILLIS * inside.some().requests());
-        return anomalyOf(Anomaly.Kind.DELAY, subject, run, added, isHarmful, good);
+                                || added >= HANG_MILLIS * inside.bad().requests());
+        return new DelayAnomaly(
+                subject, periodOf(run), usual.limits().buckets(), isHarmful, added, good, inside.bad());
     }
 
-    private static Anomaly.Level levelOf(ChangePointSearch.Run run) {
-        Signal.Limits limits = run.usual().limits();
-        return new Anomaly.Level(
-                limits.all(run.from(), run.to()), limits.bad(run.from(), run.to()));
-    }
-
-    private static Anomaly anomalyOf(
-            Anomaly.Kind kind,
-            SeriesKey subject,
-            ChangePointSearch.Run run,
-            double harm,
-            boolean isHarmful,
-            RequestSums before) {
+    private Period periodOf(ChangePointSearch.Run run) {
         int slack = 3 * (run.to() - run.from() - run.badSteps()) / Math.max(1, run.badSteps());
-        // The anomaly covers its first and last time step only in part, so the steps between them
-        // may show its error rate better.
-        Signal.Limits limits = run.usual().limits();
-        Anomaly.Level inner =
-                new Anomaly.Level(
-                        limits.all(run.from() + 1, run.to() - 1),
-                        limits.bad(run.from() + 1, run.to() - 1));
-        boolean isClearer =
-                kind.isError()
-                        && inner.some().stored() >= LEAST_REQUESTS
-                        && inner.share() > levelOf(run).share();
-        return new Anomaly(
-                kind,
-                subject,
-                run.from(),
-                run.to(),
-                run.isOver(),
-                slack,
-                harm,
-                isHarmful,
-                run.usual().limits().buckets(),
-                new Anomaly.Level(run.usual().all(), before),
-                isClearer ? inner : levelOf(run),
-                _ -> 0);
+        return new Period(series.grid(), run.from(), run.to(), run.isOver(), slack);
     }
 }

@@ -61,9 +61,4 @@ record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad)
     double share() {
         return all.requests() == 0 ? 0 : Math.min(1, bad.requests() / all.requests());
     }
-
-    /** Returns the requests that neither failed nor were slow. */
-    RequestSums good() {
-        return all.minus(bad);
-    }
 }

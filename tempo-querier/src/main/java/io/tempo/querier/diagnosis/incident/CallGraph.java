@@ -14,7 +14,7 @@ import java.util.Set;
 
 /**
  * The graph of which services call which other services and dependencies. It helps to decide
- * whether two anomalies can have one cause. Immutable.
+ * whether two anomalies can have one cause. Not thread-safe.
  */
 final class CallGraph {
 
@@ -25,6 +25,9 @@ final class CallGraph {
      * several do.
      */
     private final Map<List<String>, String> callees = new HashMap<>();
+
+    /** Caches the direct and indirect callers of each node. */
+ private final Map<Node, Set<Node>> callers = new HashMap<>();
 
     /**
      * A service, given by its full name, or a dependency that sends no spans, such as a database.
@@ -97,7 +100,7 @@ final class CallGraph {
 
     private Set<Node> callersOf(Node node) {
         return calls.nodes().contains(node)
-                ? Graphs.reachableNodes(Graphs.transpose(calls), node)
+                ? callers.computeIfAbsent(node, _ -> Graphs.reachableNodes(Graphs.transpose(calls), node))
                 : Set.of(node);
     }
 }

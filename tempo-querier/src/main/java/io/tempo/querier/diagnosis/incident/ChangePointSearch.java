@@ -81,7 +81,11 @@ final class ChangePointSearch {
      */
     private static final int STEADY_REQUESTS = 300;
 
+    /** A fault that pauses for up to this long, or for a tenth of its time, is one period. */
+    static final int GAP_SECONDS = 120;
+
     private final Signal signal;
+    private final List<Period> outages;
     private final TimeGrid grid;
     private final int steps;
     private final double longMillis;
@@ -104,9 +108,14 @@ final class ChangePointSearch {
      * @param badSteps how many of its steps have unusually many such requests
      * @param score its log-likelihood ratio against the hour before
      */
-    record Run(int from, int to, boolean isOver, Baseline usual, int badSteps, double score) {}
+    record Run(int from, int to, boolean isOver, Baseline usual, int badSteps, double score) {
+        Run through(Run later) {
+            return new Run(from, later.to, later.isOver, usual, badSteps + later.badSteps, score + later.score);
+        }
+    }
 
-    private ChangePointSearch(Signal signal, TimeGrid grid, double longMillis) {
+    private ChangePointSearch(Signal signal, TimeGrid grid, double longMillis, List<Period> outages) {
+ this.outages = outages;
         this.longMillis = longMillis;
         this.signal = signal;
         this.grid = grid;
@@ -119,30 +128,44 @@ final class ChangePointSearch {
      *
      * @param longMillis if the hour before has too few requests to compare with, a period also
      *     counts if its failed or slow requests took this long in total, however few they are
+     * @param outages times whose requests must not serve as a baseline
      */
-    static List<Run> in(Signal signal, TimeGrid grid, double longMillis) {
-        return new ChangePointSearch(signal, grid, longMillis).find();
+    static List<Run> in(Signal signal, TimeGrid grid, double longMillis, List<Period> outages) {
+        return new ChangePointSearch(signal, grid, longMillis, outages).find();
     }
 
     private List<Run> find() {
         List<Run> found = new ArrayList<>();
+        // The period that ends last. Others may lie within it.
+        Run last = null;
         int free = 0;
         for (int step = 0; step < steps; step++) {
-            if (!signal.mayBeBad(step) || limitsAt(step).bad(step, step + 1).stored() == 0) {
+            if (!signal.mayBeBad(step)) {
                 continue;
             }
-            Baseline usual = usualAt(step);
+            boolean keepsBaseline = last != null && keepsBaseline(last, step);
+            Signal.Limits limits = keepsBaseline ? last.usual.limits() : limitsAt(step);
+            if (limits.bad(step, step + 1).stored() == 0) {
+                continue;
+            }
+            Baseline usual = keepsBaseline ? last.usual : usualAt(step);
             if (isBad(usual, step, step + 1)) {
                 Run run = growFrom(step, usual);
                 boolean isLong =
                         !isKnown(run.usual)
                                 && run.usual.limits().bad(run.from, run.to).millis() >= longMillis;
                 if (isLong || (run.score >= SIGNIFICANT && isUnusual(run))) {
-                    found.add(widened(run, free));
-                    free = found.getLast().to;
+                    Run whole = widened(run, free);
+                    if (keepsBaseline && continues(last, whole)) {
+                        found.remove(last);
+                        whole = last.through(whole);
+                    }
+                    found.add(whole);
+                    last = last == null || whole.to >= last.to ? whole : last;
+                    free = whole.to;
                 }
-                // Resume after this period, but at most an hour after its start. By then an ongoing
-                // fault has become the normal level, against which a worse one can be found.
+                // Resume after this period, but at most an hour after its start. A worsening of an
+                // ongoing fault is then found against the fault itself.
                 step =
                         Math.max(
                                 step,
@@ -153,12 +176,51 @@ final class ChangePointSearch {
         return found;
     }
 
+    /** Returns whether a step soon after a period is compared with the baseline of that period. */
+    private boolean keepsBaseline(Run run, int step) {
+        return isKnown(run.usual)
+                && step >= run.to
+                && distorts(run.from, run.to, step)
+                && grid.seconds(run.usual.end(), step)
+                        < Math.max(TimeGrid.DAY_SECONDS, 2 * grid.usualSeconds());
+    }
+
+    /**
+     * Returns whether a fault would distort the baseline of a later step. It does while it may
+     * recur, and while it is more than a third of the time since its start, for up to an hour.
+     */
+    private boolean distorts(int from, int to, int step) {
+        return grid.seconds(to, step)
+                <= Math.clamp(
+                        2 * grid.seconds(from, to),
+                        Incidents.RECURRENCE.toSeconds(),
+                        grid.usualSeconds());
+    }
+
+    private boolean continues(Run earlier, Run later) {
+        return grid.seconds(earlier.to, later.from)
+                <= Math.clamp(
+                        grid.seconds(earlier.from, earlier.to) / 10,
+                        GAP_SECONDS,
+                        Incidents.RECURRENCE.toSeconds());
+    }
+
     /**
      * Returns the time step at which the hour of comparison for {@code step} ends. This is normally
      * {@code step} itself. With plenty of traffic, it is rounded down to a multiple of {@link
-     * #PAUSE_STEPS}, so that neighbouring steps can share the totals of one hour.
+     * #PAUSE_STEPS}, so that neighbouring steps can share the totals of one hour. After an outage, it is
+     * the start of the outage: requests that fail at once would make the recovery look slow.
      */
     private int usualEnd(int step) {
+        int end = step;
+        for (Period outage : outages) {
+            if (step >= Math.max(outage.from(), outage.to() - PAUSE_STEPS) && distorts(outage.from(), outage.to(), step)) {
+                end = Math.min(end, outage.from());
+            }
+        }
+        if (end < step || grid.isCoarse(step)) {
+            return end;
+        }
         int minute = step - step % PAUSE_STEPS;
         return signal.stored(minute - TimeGrid.USUAL, minute) >= STEADY_REQUESTS ? minute : step;
     }
@@ -237,7 +299,7 @@ final class ChangePointSearch {
             }
             isOver =
                     !isBad
-                            && (long) (end - to) * grid.stepSeconds()
+                            && grid.seconds(to, end)
                                     >= PAUSE_STEPS
                                             * RouteSeries.STEP_SECONDS
                                             / (end == steps ? 2 : 1)
@@ -359,7 +421,7 @@ final class ChangePointSearch {
         Signal.Limits limits = run.usual.limits();
         int from = run.from;
         int to = run.to;
-        if (limits.bad(from - TimeGrid.USUAL, from - PAUSE_STEPS).stored() == 0) {
+        if (!grid.isCoarse(from - PAUSE_STEPS) && limits.bad(from - TimeGrid.USUAL, from - PAUSE_STEPS).stored() == 0) {
             from =
                     IntStream.rangeClosed(Math.max(Math.min(free, from), from - PAUSE_STEPS), from)
                             .filter(step -> limits.bad(step, step + 1).stored() > 0)

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.ToDoubleFunction;
+
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -84,22 +84,18 @@ final class Fault {
             return false;
         }
         // A consumer that is still silent must not end with another one that has just resumed.
-        if (worst.stoppedWith(next) && worst.isOver() && !next.isOver()) {
+        if (worst instanceof SilenceAnomaly silence && silence.stoppedWith(next) && worst.isOver() && !next.isOver()) {
             return false;
         }
         if (worst.kind() == Anomaly.Kind.BLACKOUT) {
             return next.kind() == Anomaly.Kind.SILENCE && worst.coincidesWith(next);
         }
-        boolean isWithin =
-                next.from() + next.slack() >= worst.from() - worst.slack() - 1
-                        && (!worst.isOver()
-                                || next.to() <= worst.to() + worst.slack() + next.slack() + 1);
+        boolean isWithin = worst.period().contains(next.period());
         for (Anomaly known : anomalies) {
             if ((known.hasSubjectOf(next)
                             && (isWithin
                                     || known.coincidesWith(next)
-                                    || next.kind() == Anomaly.Kind.DELAY)
-                            && isOneLevel(known, next))
+                                    || next instanceof DelayAnomaly) && isOneLevel(known, next))
                     || (known.isHarmful() && isPartOf(known, next) && isWithin)) {
                 return true;
             }
@@ -107,8 +103,7 @@ final class Fault {
         // Some routes call a slow service only rarely, so the start and end of their anomalies are
         // vague. A partial overlap is then enough.
         boolean isSameDelay =
-                worst.kind() == Anomaly.Kind.DELAY
-                        && next.kind() == worst.kind()
+                worst instanceof DelayAnomaly && next instanceof DelayAnomaly
                         && next.harm() < worst.harm()
                         && 3
                                         * (Math.min(worst.to(), next.to())
@@ -129,8 +124,8 @@ final class Fault {
      * the hour before it. If the first had lasted for all of that hour, the second is a further
      * worsening, and so a separate fault.
      */
-    private static boolean isOneLevel(Anomaly known, Anomaly next) {
-        return Math.abs(next.from() - known.from()) < TimeGrid.USUAL;
+    static boolean isOneLevel(Anomaly known, Anomaly next) {
+ return Math.abs(next.period().startSecond() - known.period().startSecond()) < known.period().grid().usualSeconds();
     }
 
     /**
@@ -213,7 +208,7 @@ final class Fault {
         CallGraph.Node most =
                 Collections.max(blame.entrySet(), Map.Entry.comparingByValue()).getKey();
         // If a service fails together with one of its dependencies, blame the dependency.
-        return !kind.isError()
+        return !isError(kind)
                 ? most
                 : blame.keySet().stream()
                         .filter(
@@ -284,7 +279,7 @@ final class Fault {
         Predicate<Anomaly> pointsTo = one -> graph.suspectOf(one.subject()).equals(suspect);
         List<Anomaly> all = worstOfEachSubject(kind);
         List<Anomaly> causes =
-                Stream.of(kind.isError() ? isOwn.and(pointsTo) : pointsTo.or(isOwn), pointsTo)
+                Stream.of(isError(kind) ? isOwn.and(pointsTo) : pointsTo.or(isOwn), pointsTo)
                         .map(test -> all.stream().filter(test).toList())
                         .filter(some -> !some.isEmpty())
                         .findFirst()
@@ -298,20 +293,26 @@ final class Fault {
      * consumers stop together, the name is that of the busiest, and stays with the one that is
      * silent for longest. So the incident keeps its id when the others resume.
      */
-    String silenceName() {
-        Anomaly cause = cause(Anomaly.Kind.SILENCE);
-        List<Anomaly> together = detected.stream().filter(cause::stoppedWith).toList();
+    String silenceName(SilenceAnomaly cause) {
+        List<SilenceAnomaly> together = only(SilenceAnomaly.class, detected).filter(cause::stoppedWith).toList();
         boolean isOutlasted =
                 cause.isOver()
                         && together.stream()
                                 .filter(one -> one.isHarmful() && !anomalies.contains(one))
                                 .anyMatch(one -> !one.isOver() || one.to() > cause.to());
         Function<Anomaly, String> name = one -> one.subject().kind() + one.subject().route();
-        Comparator<Anomaly> byUsualRate =
-                Comparator.comparingDouble(one -> one.before().some().requests());
+        Comparator<SilenceAnomaly> byUsualRate = Comparator.comparingDouble(SilenceAnomaly::usualPerSecond);
         return isOutlasted
                 ? "resumed " + name.apply(cause)
                 : name.apply(Collections.max(together, byUsualRate.thenComparing(name)));
+    }
+
+    private static <T extends Anomaly> Stream<T> only(Class<T> type, List<Anomaly> anomalies) {
+        return anomalies.stream().filter(type::isInstance).map(type::cast);
+    }
+
+    private boolean isError(Anomaly.Kind kind) {
+        return only(ErrorAnomaly.class, anomalies).anyMatch(one -> one.kind() == kind);
     }
 
     /**
@@ -332,15 +333,11 @@ final class Fault {
      * Returns the stops in traffic of which the incident's title speaks: its cause and, if that is
      * a consumer, the other consumers of the service that stopped with it.
      */
-    List<Anomaly> silences() {
-        Anomaly cause = cause(worst().kind());
+    List<SilenceAnomaly> silences(SilenceAnomaly cause) {
         Predicate<Anomaly> isConsumer = one -> one.subject().kind() != SeriesKey.Kind.REQUESTS;
+        List<Anomaly> others = mainOf(cause.subject().service()).filter(isConsumer).toList();
         return isConsumer.test(cause)
-                ? Stream.concat(
-                                Stream.of(cause),
-                                mainOf(cause.subject().service()).filter(isConsumer))
-                        .distinct()
-                        .toList()
+                ? Stream.concat(Stream.of(cause), only(SilenceAnomaly.class, others)).distinct().toList()
                 : List.of(cause);
     }
 
@@ -357,13 +354,12 @@ final class Fault {
      * incident's consequences. Its requests must take at least twice as long as those of {@code
      * delay}, and its slowdown must begin or end at another time.
      */
-    Optional<Anomaly> slowerThan(Anomaly delay) {
-        ToDoubleFunction<Anomaly> millis = one -> one.inside().some().meanMillis();
-        return anomalies.stream()
-                .filter(one -> one.kind() == Anomaly.Kind.DELAY && one.hasSubjectOf(delay))
+    Optional<DelayAnomaly> slowerThan(DelayAnomaly delay) {
+        return only(DelayAnomaly.class, anomalies)
+                .filter(one -> one.hasSubjectOf(delay))
                 .filter(one -> one.isHarmful() && !one.subject().route().isEmpty())
                 .filter(one -> !one.coincidesWith(delay))
-                .filter(one -> millis.applyAsDouble(one) >= 2 * millis.applyAsDouble(delay))
+                .filter(one -> one.slow().meanMillis() >= 2 * delay.slow().meanMillis())
                 .min(CAUSES_FIRST);
     }
 
@@ -373,8 +369,8 @@ final class Fault {
      * failures, the result may count all failures of that route. If no single route shows the
      * problem, the argument is returned.
      */
-    Anomaly inOneRoute(Anomaly anomaly) {
-        return anomalies.stream()
+    <T extends Anomaly> T inOneRoute(T anomaly, Class<T> type) {
+        return only(type, anomalies)
                 .filter(
                         one ->
                                 (one.hasSubjectOf(anomaly) || isPartOf(anomaly, one))
@@ -382,6 +378,21 @@ final class Fault {
                                         && one.coincidesWith(anomaly))
                 .min(CAUSES_FIRST)
                 .orElse(anomaly);
+    }
+
+    /** Returns every service or dependency to which a harmful anomaly of this fault points. */
+    Set<CallGraph.Node> suspects() {
+        return anomalies.stream()
+                .filter(Anomaly::isHarmful)
+                .map(Anomaly::subject)
+                .flatMap(key -> Stream.of(graph.suspectOf(key), CallGraph.service(key.service())))
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns whether the worst anomaly of another fault, at any time, is a symptom of this one. */
+    boolean isAlike(Fault other) {
+        Anomaly next = other.worst();
+        return main().anyMatch(own -> own.hasSubjectOf(next) || isPartOf(own, next));
     }
 
     CallGraph graph() {

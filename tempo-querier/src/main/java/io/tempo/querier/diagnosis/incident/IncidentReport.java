@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import io.tempo.querier.diagnosis.changes.ChangeReport;
@@ -25,6 +26,7 @@ public record IncidentReport(
      * and {@code impact} are those of the incident itself.
      *
      * @param id see {@link IncidentId}
+     * @param environment "" if the affected services state none
      * @param service the service that is most likely at fault, or that calls the dependency at
      *     fault; "" if all services are silent
      * @param cause the error group behind the incident; null unless it is about errors
@@ -32,14 +34,15 @@ public record IncidentReport(
      * @param release the version of the affected spans, if that version was new; may be null
      * @param consequences up to three other changes that belong to the same fault
      * @param query TraceQL that finds the spans of the operation
+     * @param affectedQuery TraceQL that finds the failed or slow spans, in the incident's environment
      * @param example one of the affected spans; may be null
      * @param compared the time ranges to pass to {@code /api/changes} for details; null for the
      *     kind {@link IncidentKind#FAILING}
+     * @param chart null unless it was asked for
      */
     public record Incident(
             String id,
-            IncidentKind kind,
-            String service,
+            IncidentKind kind, Severity severity, String environment, String service,
             String operation,
             @JsonUnwrapped Description description,
             @JsonUnwrapped Time time,
@@ -48,9 +51,7 @@ public record IncidentReport(
             List<ErrorImpact.Field> shared,
             Release release,
             List<String> consequences,
-            String query,
-            ChangeReport.Example example,
-            Comparison compared) {}
+            String query, String affectedQuery, ChangeReport.Example example, Comparison compared, @JsonInclude(JsonInclude.Include.NON_NULL) Chart chart) {}
 
     /**
      * An incident in words.
@@ -68,8 +69,19 @@ public record IncidentReport(
      * @param startUnixMs may be before the queried time range
      * @param endUnixMs may be after the queried time range; for an ongoing incident, the end of
      *     that range
+     * @param becameBaseline whether the fault has lasted for a day. Its end is then no recovery
+     * @param occurrences how often the fault has occurred in close succession, including this time
+     * @param firstStartUnixMs the start of the first of these occurrences
      */
-    public record Time(long startUnixMs, long endUnixMs, boolean ongoing) {}
+    public record Time(long startUnixMs, long endUnixMs, boolean ongoing, boolean becameBaseline, int occurrences, long firstStartUnixMs) {}
+
+    /**
+     * An incident's figure before, during and after it.
+     *
+     * @param unit {@code share}, {@code ms}, {@code calls} or {@code perMinute}
+     * @param values one for each step; null where there were no requests
+     */
+    public record Chart(String title, String unit, long startUnixMs, long stepMs, List<Double> values) {}
 
     /**
      * The harm of an incident in numbers.

@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.index.tracerows.SeriesKey;
+import io.tempo.core.names.Services;
 import io.tempo.querier.diagnosis.Figures;
 import io.tempo.querier.diagnosis.count.Count;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Writes the sentences that describe an incident to users.
@@ -49,11 +51,20 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      */
     record Figure(double before, double inside, String text) {}
 
+    static IncidentText of(DetectedIncident detected) {
+        return new IncidentText(detected.fault().graph(), Services.shortener(detected.series().ofAllEnvironments().services()), detected.series().grid());
+    }
+
+    /** Puts an environment before a title, unless it is "". */
+    static String inEnvironment(String environment, String title) {
+        return environment.isEmpty() ? title : "[" + cut(environment, MAX_NAME) + "] " + title;
+    }
+
     String shown(String service) {
         return services.apply(service);
     }
 
-    private String nameOf(CallGraph.Node node) {
+    String nameOf(CallGraph.Node node) {
         if (node.isService()) {
             return node.name().isEmpty() ? "(unnamed service)" : shown(node.name());
         }
@@ -86,13 +97,11 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      * Returns the title for an incident of errors, such as "postgresql shop refuses connections" or
      * "orders throws NumberFormatException".
      */
-    String errors(Anomaly cause, ErrorReport.Group group) {
+    String errors(Anomaly cause, ErrorReport.Group group, String message) {
         CallGraph.Node suspect = graph.suspectOf(cause.subject());
         String name = nameOf(suspect);
         String with =
-                group.message().isBlank()
-                        ? ""
-                        : " with “" + cut(group.message(), MAX_MESSAGE) + "”";
+                message.isBlank() ? "" : " with “" + cut(message, MAX_MESSAGE) + "”";
         if (!suspect.equals(CallGraph.service(cause.subject().service()))) {
             if (REFUSED.matcher(textOf(group)).find()) {
                 return name + " refuses connections";
@@ -113,17 +122,13 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                 : name + " fails" + with;
     }
 
-    static boolean hasMoreCalls(Anomaly delay) {
-        return delay.subject().kind() == SeriesKey.Kind.CALLS;
-    }
-
     /** Returns the title for a delay, such as "postgresql shop is slow for catalog". */
-    String delay(Anomaly delay, CallGraph.Node suspect) {
+    String delay(DelayAnomaly delay, CallGraph.Node suspect) {
         SeriesKey subject = delay.subject();
         String owner = ownerOf(delay);
         CallGraph.Node called = graph.suspectOf(subject);
         boolean isNamed = !called.equals(CallGraph.service(subject.service()));
-        if (hasMoreCalls(delay)) {
+        if (delay.hasMoreCalls()) {
             return owner
                     + (isNamed ? " calls " + nameOf(called) + " more often" : " makes more calls");
         }
@@ -154,7 +159,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      * looks the same as a service that is down, so the title says only what was sent and does not
      * claim an outage.
      */
-    String silence(Anomaly silence, String consumer, boolean isOngoing, boolean isTotal) {
+    String silence(SilenceAnomaly silence, String consumer, boolean isOngoing, boolean isTotal) {
         if (silence.subject().kind() != SeriesKey.Kind.REQUESTS) {
             return ownerOf(silence)
                     + (isOngoing ? " has taken " : " took ")
@@ -162,8 +167,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                     + " messages"
                     + (consumer.isEmpty() ? "" : " in " + cut(consumer, MAX_NAME));
         }
-        boolean isAll = silence.kind() == Anomaly.Kind.BLACKOUT;
-        String subject = isAll ? "Every service" : ownerOf(silence);
+        String subject = silence.isBlackout() ? "Every service" : ownerOf(silence);
         return subject
                 + (isOngoing ? " has sent " : " sent ")
                 + (isTotal ? "nothing" : "hardly anything")
@@ -177,10 +181,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      * Describes how much traffic is missing, such as "about 120 requests are missing". If traffic
      * has not resumed, it is counted up to the end of the time range.
      */
-    String missing(DetectedIncident detected) {
-        List<Anomaly> silences = detected.fault().silences();
-        Anomaly silence = silences.getFirst();
-        int end = grid.stepOf(detected.end() + grid.stepSeconds() - 1);
+    String missing(List<SilenceAnomaly> silences, long endSecond) {
+ SilenceAnomaly silence = silences.getFirst(); int end = grid.stepOf(endSecond + grid.stepSeconds() - 1);
         String producer = silence.subject().otherService();
         if (silences.stream()
                 .map(Anomaly::subject)
@@ -190,7 +192,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                                         && one.otherService().equals(producer))) {
             // Consumers of the same operation share its messages, which were sent only once.
             Map<String, Long> sent = new HashMap<>();
-            for (Anomaly one : silences) {
+            for (SilenceAnomaly one : silences) {
                 double messages = one.exposureUntil().applyAsDouble(Math.min(one.to(), end));
                 sent.merge(one.subject().operation(), Math.round(messages), Math::max);
             }
@@ -204,7 +206,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                                 new Count(missing, missing).rounded(),
                                 silence.subject().kind() != SeriesKey.Kind.REQUESTS
                                         ? "message"
-                                        : silence.kind() == Anomaly.Kind.BLACKOUT
+                                        : silence.isBlackout()
                                                 ? "call"
                                                 : "request"));
     }
@@ -213,14 +215,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      * Describes the harm of an incident, such as "242 requests failed in GET /products and POST
      * /checkout".
      */
-    String harm(
-            Anomaly.Kind kind, long requests, boolean isEstimate, List<ErrorReport.Root> routes) {
-        String verb =
-                switch (kind) {
-                    case FAILURES -> " failed";
-                    case DELAY -> requests == 1 ? " was slow" : " were slow";
-                    default -> " had the error";
-                };
+    String harm(String outcome, long requests, boolean isEstimate, List<ErrorReport.Root> routes) {
         List<String> names =
                 new ArrayList<>(
                         routes.stream()
@@ -238,57 +233,66 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                         : " in "
                                 + (names.isEmpty() ? "" : String.join(", ", names) + " and ")
                                 + last;
-        return (isEstimate ? "about " : "") + Figures.count(requests, "request") + verb + where;
+        return (isEstimate ? "about " : "") + Figures.count(requests, "request") + " " + outcome + where;
     }
 
     Figure figure(Anomaly anomaly) {
-        RequestSums before = anomaly.before().some();
-        RequestSums inside = anomaly.inside().some();
-        if (anomaly.kind().isError()) {
-            String route = anomaly.subject().route();
-            String shares =
-                    (anomaly.hasUsualLevel()
-                                    ? Figures.percent(anomaly.before().share()) + " → "
-                                    : "")
-                            + Figures.percent(anomaly.inside().share());
-            return new Figure(
-                    anomaly.hasUsualLevel() ? anomaly.before().share() : 0,
-                    anomaly.inside().share(),
-                    shares
-                            + " of "
-                            + (route.isEmpty() ? "the requests to " : cut(route, MAX_NAME) + " in ")
-                            + ownerOf(anomaly));
-        }
-        if (anomaly.kind() != Anomaly.Kind.DELAY) {
-            double minutes =
-                    (double) (grid.second(anomaly.to()) - grid.second(anomaly.from())) / 60;
-            double usual = 60 * before.requests() / grid.stepSeconds();
-            double now = inside.requests() / minutes;
-            return new Figure(usual, now, Figures.change(usual, now) + " a minute");
-        }
-        return hasMoreCalls(anomaly)
-                ? new Figure(
-                        before.meanCalls(),
-                        inside.meanCalls(),
-                        Figures.change(before.meanCalls(), inside.meanCalls()) + " calls a request")
-                : new Figure(
-                        before.meanMillis(),
-                        inside.meanMillis(),
-                        Figures.duration(before.meanMillis())
-                                + " → "
-                                + Figures.duration(inside.meanMillis()));
+        return switch (anomaly) {
+            case ErrorAnomaly errors -> errorRate(errors);
+            case DelayAnomaly delay -> delay.hasMoreCalls() ? calls(delay) : duration(delay);
+            case SilenceAnomaly silence -> requestRate(silence);
+        };
+    }
+
+    private Figure errorRate(ErrorAnomaly errors) {
+        String route = errors.subject().route();
+        double before = errors.hasBaseline() ? errors.before().value() : 0;
+        return new Figure(
+                before,
+                errors.inside().value(),
+                (errors.hasBaseline() ? Figures.percent(before) + " → " : "")
+                        + Figures.percent(errors.inside().value())
+                        + " of "
+                        + (route.isEmpty() ? "the requests to " : cut(route, MAX_NAME) + " in ")
+                        + ownerOf(errors));
+    }
+
+    private static Figure calls(DelayAnomaly delay) {
+        double before = delay.usual().meanCalls();
+        double inside = delay.slow().meanCalls();
+        return new Figure(before, inside, Figures.change(before, inside) + " calls a request");
+    }
+
+    private static Figure duration(DelayAnomaly delay) {
+        double before = delay.usual().meanMillis();
+        double inside = delay.slow().meanMillis();
+        return new Figure(before, inside, Figures.duration(before) + " → " + Figures.duration(inside));
+    }
+
+    private static Figure requestRate(SilenceAnomaly silence) {
+        double before = 60 * silence.usualPerSecond();
+        double inside = 60 * silence.arrived().requests() / (double) silence.period().seconds();
+        return new Figure(before, inside, Figures.change(before, inside) + " a minute");
     }
 
     /** Describes in one line an anomaly that is a consequence of an incident's cause. */
     String consequence(Anomaly anomaly) {
         String what =
-                switch (anomaly.kind()) {
-                    case DELAY -> delay(anomaly, graph.suspectOf(anomaly.subject()));
-                    case FAILURES -> ownerOf(anomaly) + " fails";
-                    case OTHER_ERRORS -> ownerOf(anomaly) + " has errors";
-                    case SILENCE, BLACKOUT -> ownerOf(anomaly) + " gets less work";
+                switch (anomaly) {
+                    case DelayAnomaly delay -> delay(delay, graph.suspectOf(delay.subject()));
+                    case ErrorAnomaly errors -> ownerOf(errors) + (errors.fails() ? " fails" : " has errors");
+                    case SilenceAnomaly silence -> ownerOf(silence) + " gets less work";
                 };
         return what + ": " + figure(anomaly).text();
+    }
+
+    /** Returns the title for a delay whose requests lack a call, such as "web probably waits for cart". */
+    String waitsFor(DelayAnomaly delay, List<MissingCalls.Callee> callees) {
+        return ownerOf(delay)
+                + " probably waits for "
+                + callees.stream()
+                        .map(one -> (nameOf(one.node()) + " " + cut(one.route(), MAX_NAME)).strip())
+                        .collect(Collectors.joining(" or "));
     }
 
     /** Describes a route in which a delay is much longer than in the incident as a whole. */

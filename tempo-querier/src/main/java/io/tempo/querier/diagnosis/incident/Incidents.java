@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
+import com.google.common.collect.Sets;
 import io.tempo.core.counts.Stratum;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SeriesKey;
@@ -13,6 +14,7 @@ import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.population.Population;
 import io.tempo.querier.diagnosis.population.SampleLimit;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -22,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
@@ -37,19 +41,29 @@ public final class Incidents {
      */
     private static final int MAX_INCIDENTS = 50;
 
+    /** A fault that returns within this time is listed again, but counts as the same. */
+    public static final Duration RECURRENCE = Duration.ofMinutes(15);
+
     /**
-     * In a long range, no further incident is described once the request has run this many jobs.
-     * The rest of its 500 is for the last of them, and for comparing the first with its baseline.
+     * No further incident is described once describing has run this many jobs. The rest of a
+     * request's 500 is for the time series, for the last incident, and for comparing the first with
+     * its baseline.
      */
-    private static final int MAX_JOBS_OF_LONG_RANGE = 280;
+    private static final int MAX_JOBS = 260;
+
+    /** After this many jobs, the remaining incidents of a large tenant are described from samples. */
+    private static final int MAX_UNSAMPLED_JOBS = 100;
+
+    /** A longer incident of a large tenant is described from a sample. */
+    private static final int MAX_UNSAMPLED_SECONDS = 3 * TimeGrid.HOUR_SECONDS;
 
     /** Steps that are longer still would dilute an outage of five minutes too much. */
     private static final int MAX_LENGTHENING = 3;
 
-    /** In a long range, each incident is described from this many blocks of its time. */
-    private static final int BLOCKS_OF_LONG_RANGE = 4;
+    /** A sample of an incident's time has this many blocks. */
+    private static final int SAMPLED_BLOCKS = 4;
 
-    /** With more incidents in a long range, no jobs are spent on completing split traces. */
+    /** With more incidents, no jobs are spent on completing the split traces of samples. */
     private static final int MAX_WITH_NEIGHBOURS = 6;
 
     /**
@@ -59,23 +73,11 @@ public final class Incidents {
     private static final int WITH_ATTRIBUTES = 3;
 
     /**
-     * How many time steps before the range are read. With steps of ten seconds, this is an hour to
-     * compare with, and another hour to find the start of an incident that is already under way.
-     */
-    private static final int STEPS_BEFORE = 2 * TimeGrid.USUAL;
-
-    /**
      * How many steps after the range are read to see whether an incident has ended. The second
      * number applies if the first was not enough.
      */
     private static final List<Integer> STEPS_AFTER =
             List.of(3 * TimeGrid.SLICE, 6 * TimeGrid.USUAL);
-
-    /**
-     * The spans of the last minute are costly to read, so they are read only if the queried range
-     * itself includes them.
-     */
-    private static final long RECENT_SECONDS = 60;
 
     /**
      * Spans of the last seconds may not have arrived yet, so their absence does not show that a
@@ -96,34 +98,32 @@ public final class Incidents {
      */
     private static final long MOVED_SECONDS = 600;
 
-    private static final long DAY_SECONDS = 86_400;
+    
 
-    /**
-     * An incident is preferably compared with at least this many time steps before it. A longer
-     * incident is compared with a time of its own length, up to {@link TimeGrid#USUAL} steps.
-     */
-    private static final int BASELINE_STEPS = 4 * TimeGrid.SLICE;
+    private static final Comparator<RatedIncident> WORST_FIRST =
+            Comparator.comparing(RatedIncident::severity)
+                    .reversed()
+                    .thenComparing(one -> !one.detected().isOngoing())
+                    .thenComparing(one -> one.detected().kind())
+                    .thenComparingDouble(one -> -one.detected().fault().worst().harm());
 
-    private static final int LEAST_BASELINE_STEPS = 6;
-
-    private static final Comparator<DetectedIncident> WORST_FIRST =
-            Comparator.comparing(DetectedIncident::kind)
-                    .thenComparingDouble(one -> -one.fault().worst().harm());
-
-    private static final Comparator<DetectedIncident> AS_LISTED =
-            Comparator.comparingLong(
-                            (DetectedIncident one) -> one.isOngoing() ? Long.MIN_VALUE : -one.end())
+    private static final Comparator<RatedIncident> AS_LISTED =
+            Comparator.comparingLong((RatedIncident one) -> one.detected().isOngoing() ? Long.MIN_VALUE : -one.detected().end())
                     .thenComparing(WORST_FIRST);
 
     private final DiagnosisSession session;
     private final Selection selection;
     private final int stepSeconds;
     private final long rangeEnd;
+ private final SeriesReader reader;
 
     /** Whether the range has more than six hours, and too many blocks to run a job for each. */
     private final boolean isLong;
 
-    /** All detected incidents, including those that ended before the queried range. */
+    /** Whether the range and the day before it have too many blocks for that. */
+ private final boolean isLarge;
+
+ /** All detected incidents, including those that ended before the queried range. */
     private final List<DetectedIncident> detections = new ArrayList<>();
 
     private final Set<String> warnings = new LinkedHashSet<>();
@@ -138,6 +138,9 @@ public final class Incidents {
     /** The traces that the filter selects; null without a filter, or if they are too many. */
     private Population filtered;
 
+    /** The jobs that had run before the first incident was described. */
+    private int jobsOfDetection;
+
     /** Optional content of a report, which takes further queries. */
     public enum Detail {
         /**
@@ -145,7 +148,11 @@ public final class Incidents {
          */
         ATTRIBUTES,
         /** The comparison of the first incident with the time before. */
-        CHANGES
+        CHANGES,
+        /** The figure of each incident over time. */
+        CHART,
+        /** Placeholders instead of the IDs, numbers and addresses in error messages. */
+        MASKED_MESSAGE
     }
 
     private Incidents(DiagnosisSession session, Selection selection) throws InterruptedException {
@@ -159,6 +166,8 @@ public final class Incidents {
                         selection.startSeconds(),
                         selection.endSeconds());
         stepSeconds = isLong ? fittingStep(TimeGrid.summedStepFor(step)) : step;
+        isLarge = session.isLong(selection.during(Math.max(0, selection.startSeconds() - TimeGrid.DAY_SECONDS), selection.endSeconds()));
+        reader = new SeriesReader(session, stepSeconds, rangeEnd);
         findInAllTraces();
         if (!selection.isEverything()) {
             findInFilteredTraces();
@@ -179,7 +188,7 @@ public final class Incidents {
         double cells =
                 (double) probe.sum().cellCount()
                         / (double) probed
-                        * ((double) selection.seconds() / step + STEPS_BEFORE);
+                        * ((double) selection.seconds() / step + 2 * TimeGrid.USUAL);
         int factor =
                 (int) Math.clamp(Math.ceil(cells / (double) probe.capacity()), 1, MAX_LENGTHENING);
         return step * factor;
@@ -193,7 +202,7 @@ public final class Incidents {
             DiagnosisSession session, Selection selection, Set<Detail> details)
             throws InterruptedException {
         Incidents all = new Incidents(session, selection);
-        return all.report(all.inRange(), details);
+        return all.report(all.rated(one -> one.isIn(selection)), details);
     }
 
     /**
@@ -202,40 +211,61 @@ public final class Incidents {
      *
      * @param query the TraceQL search with which the incident was listed
      */
-    public static IncidentReport withId(
-            DiagnosisSession session, String query, IncidentId id, Set<Detail> details)
+    public static IncidentReport withId(DiagnosisSession session, String query, IncidentId id, Set<Detail> details)
             throws InterruptedException {
-        long hour = (long) TimeGrid.USUAL * RouteSeries.STEP_SECONDS;
+        long hour = TimeGrid.HOUR_SECONDS;
         long start = Math.max(0, id.second() - hour / 4);
         Incidents all = new Incidents(session, Selection.of(query, start, start + hour));
-        Optional<DetectedIncident> found = all.nearest(id);
-        if (found.filter(DetectedIncident::isOngoing).isPresent()
-                && all.rangeEnd < session.now().getEpochSecond()) {
-            // The incident outlasts the hour that was searched. Search six hours, the longest range
-            // that still has ten-second steps, so that its counts reach as close to the present as
-            // possible.
-            all = new Incidents(session, Selection.of(query, start, start + 6 * hour));
-            found = all.nearest(id);
+        Optional<RatedIncident> found = all.nearest(id, _ -> MOVED_SECONDS);
+        long last = Math.min(session.now().getEpochSecond(), id.second() + TimeGrid.DAY_SECONDS + hour);
+        if (all.rangeEnd < last && found.map(one -> one.detected().isOngoing()).orElse(true)) {
+            // The incident outlasts the hour that was searched, or crept in too slowly to show in
+            // it. Search up to the present; from its start if that allows ten-second steps.
+            boolean isRecent = last - start <= 6 * hour;
+            Incidents later = new Incidents(session, Selection.of(query, isRecent ? start : last - hour / 4, last));
+            Optional<RatedIncident> whole = later.nearest(id, one -> Math.max(MOVED_SECONDS, (one.end() - one.start()) / 2));
+            if (whole.isPresent()) {
+                return later.report(List.of(whole.get()), details);
+            }
         }
         return all.report(found.stream().toList(), details);
     }
 
-    private Optional<DetectedIncident> nearest(IncidentId id) throws InterruptedException {
-        return inRange().stream()
-                .filter(one -> one.id().cause().equals(id.cause()))
-                .filter(
-                        one ->
-                                one.start() - MOVED_SECONDS <= id.second()
-                                        && id.second() <= one.end())
-                .min(Comparator.comparingLong(one -> Math.abs(one.start() - id.second())));
+    private Optional<RatedIncident> nearest(IncidentId id, ToLongFunction<DetectedIncident> movedSeconds) throws InterruptedException {
+        return rated(one -> one.hasCauseOf(id) && one.start() - movedSeconds.applyAsLong(one) <= id.second() && id.second() <= one.end())
+                .stream()
+                .min(Comparator.comparingLong(one -> Math.abs(one.detected().start() - id.second())));
+    }
+
+    /**
+     * Returns the state of each fault that shows in the selection's time range, or that has had no
+     * requests since it last showed. The worst come first.
+     *
+     * @param described only faults with at least this severity are described, with masked messages
+     */
+    public static List<FaultState> states(DiagnosisSession session, Selection selection, Severity described)
+            throws InterruptedException {
+        Incidents all = new Incidents(session, selection);
+        List<RatedIncident> found = new ArrayList<>(all.rated(one -> one.isIn(selection) || !one.hasRecovered()));
+        found.sort(WORST_FIRST);
+        List<RatedIncident> wanted = found.stream().filter(one -> one.severity().isAtLeast(described)).toList();
+        Map<RatedIncident, Optional<Incident>> incidents = all.describe(wanted, Set.of(Detail.MASKED_MESSAGE));
+        return found.stream()
+                // Leave out those that whole traces do not confirm.
+                .filter(one -> !incidents.containsKey(one) || incidents.get(one).isPresent())
+                .map(one -> FaultState.of(one, incidents.getOrDefault(one, Optional.empty())))
+                .toList();
+    }
+
+    private List<RatedIncident> rated(Predicate<DetectedIncident> wanted) throws InterruptedException {
+        return RatedIncident.of(detections, wanted, reader::historyBefore);
     }
 
     private void findInAllTraces() throws InterruptedException {
         long now = session.now().getEpochSecond();
         for (int after : STEPS_AFTER) {
             long horizon = horizonAfter((long) after * stepSeconds);
-            TimeGrid grid = gridUpTo(horizon);
-            SeriesSet series = allSeries(grid);
+            SeriesSet series = reader.read(gridUpTo(horizon));
             Set<SeriesKey> skipped = isLong ? SlowestSeries.beyondLimit(series) : Set.of();
             if (!skipped.isEmpty()) {
                 warnings.add(
@@ -243,17 +273,13 @@ public final class Incidents {
                                 + " waits were searched for slowdowns. Choose a shorter time to see"
                                 + " all.");
             }
-            List<Anomaly> anomalies = AnomalyDetector.in(series, skipped);
-            int arrived = grid.stepOf(Math.min(horizon + 1, now - ARRIVAL_SECONDS));
-            CallGraph graph = new CallGraph(series);
-            anomalies.addAll(
-                    SilenceDetector.in(series, graph, Math.clamp(arrived, 0, grid.steps())));
+            long arrived = Math.min(horizon + 1, now - ARRIVAL_SECONDS);
             detections.clear();
-            Fault.among(anomalies, graph)
-                    .forEach(fault -> detections.add(DetectedIncident.of(fault, series, rangeEnd)));
-            if (horizon >= now - RECENT_SECONDS
-                    || detections.stream()
-                            .noneMatch(one -> one.isIn(selection) && one.isCutOff())) {
+            for (SeriesSet one : series.byEnvironment()) {
+                detections.addAll(DetectedIncident.in(one, skipped, arrived, rangeEnd));
+            }
+            if (horizon >= now - SeriesReader.RECENT_SECONDS
+                    || detections.stream().noneMatch(one -> one.isIn(selection) && one.isCutOff())) {
                 break;
             }
         }
@@ -266,25 +292,11 @@ public final class Incidents {
     private long horizonAfter(long seconds) {
         return Math.max(
                 rangeEnd,
-                Math.min(rangeEnd + seconds, session.now().getEpochSecond() - RECENT_SECONDS));
-    }
+                Math.min(rangeEnd + seconds, session.now().getEpochSecond() - SeriesReader.RECENT_SECONDS));
+ }
 
-    private TimeGrid gridUpTo(long horizon) {
-        long start = selection.startSeconds() - (long) STEPS_BEFORE * stepSeconds;
-        return TimeGrid.covering(start, horizon, stepSeconds);
-    }
-
-    private SeriesSet allSeries(TimeGrid grid) throws InterruptedException {
-        long last =
-                Math.min(
-                        grid.second(grid.steps()) - 1,
-                        Math.max(rangeEnd, session.now().getEpochSecond() - RECENT_SECONDS));
-        return new SeriesSet(
-                grid,
-                session.routes(
-                        Selection.of("", grid.firstSecond(), Math.max(grid.firstSecond(), last)),
-                        grid.stepSeconds()),
-                session::holdJoin);
+ private TimeGrid gridUpTo(long horizon) {
+        return TimeGrid.lookingBack(selection.startSeconds(), horizon, stepSeconds);
     }
 
     /**
@@ -292,21 +304,15 @@ public final class Incidents {
      * traces.
      */
     private void findInFilteredTraces() throws InterruptedException {
-
         long start = selection.startSeconds();
-        long back = (long) STEPS_BEFORE * stepSeconds;
+        long wholeBack = start - gridUpTo(start).fineSecond();
+        long back = wholeBack;
         while (back > Math.min(selection.seconds(), (long) TimeGrid.USUAL * stepSeconds)
                 && session.tracesIn(selection.during(start - back, start)) > FILTERED_TRACES) {
             back /= 2;
         }
-        long after =
-                back == (long) STEPS_BEFORE * stepSeconds
-                        ? (long) STEPS_AFTER.getFirst() * stepSeconds
-                        : 0;
-        long end = horizonAfter(after);
-        TimeGrid grid = TimeGrid.covering(start - back, end, stepSeconds);
-        Selection time =
-                selection.during(Math.max(0, after > 0 ? grid.firstSecond() : start - back), end);
+        long end = horizonAfter(back == wholeBack ? (long) STEPS_AFTER.getFirst() * stepSeconds : 0);
+        Selection time = selection.during(start - back, end);
         Population population = Population.of(session, time, time.seconds());
         if (population.range().isSampled()) {
             // The series of a sample of blocks have gaps, in which nothing can be detected.
@@ -318,20 +324,22 @@ public final class Incidents {
         filtered = population;
         // Number the steps as in the search of all traces, so that the anomalies of both can be
         // compared.
-        TimeGrid shared = gridUpTo(end);
-        SeriesSet series = new SeriesSet(shared, filtered.routes(stepSeconds), session::holdJoin);
+        SeriesSet series = reader.of(gridUpTo(end), filtered.routes(stepSeconds));
         warnings.addAll(filtered.warnings());
-        detections.removeIf(one -> !mayConcernFilter(one, series));
+        detections.removeIf(one -> isFiltered(one) && !mayConcernFilter(one, series));
         List<DetectedIncident> known = List.copyOf(detections);
-        for (Fault fault : Fault.among(AnomalyDetector.in(series), new CallGraph(series))) {
-            DetectedIncident detected = DetectedIncident.of(fault, series, rangeEnd);
+        for (DetectedIncident detected : DetectedIncident.inFiltered(series, rangeEnd)) {
             // With a filter such as { status = error }, all selected requests fail at all times.
             // That is no incident, so skip those without a healthy time before them.
-            if (!detected.isFailing()
-                    && known.stream().noneMatch(one -> one.fault().covers(fault))) {
+            if (!detected.isFailing() && known.stream().noneMatch(one -> one.fault().covers(detected.fault()))) {
                 detections.add(detected);
             }
         }
+    }
+
+    /** Returns whether {@link #filtered} has the filter's traces from the start of an incident. */
+    private boolean isFiltered(DetectedIncident detected) {
+        return filtered != null && detected.start() >= filtered.selection().startSeconds();
     }
 
     /**
@@ -354,12 +362,11 @@ public final class Incidents {
                 selection
                         .during(detected.start(), detected.start())
                         .before((long) TimeGrid.SLICE * stepSeconds);
-        SampleLimit limit = new SampleLimit(BLOCKS_OF_LONG_RANGE, 0, true, _ -> false);
+        SampleLimit limit = new SampleLimit(SAMPLED_BLOCKS, 0, true, _ -> false);
         Population sample = Population.of(session, before, limit, before.seconds());
         return mayConcernFilter(
                 detected,
-                new SeriesSet(
-                        detected.series().grid(), sample.routes(stepSeconds), session::holdJoin));
+                reader.of(detected.series().grid(), sample.routes(stepSeconds)));
     }
 
     private static Stream<Anomaly> silencesOf(DetectedIncident detected) {
@@ -373,107 +380,78 @@ public final class Incidents {
                 > 0;
     }
 
-    private List<DetectedIncident> inRange() throws InterruptedException {
-        List<DetectedIncident> found = new ArrayList<>();
-        for (DetectedIncident one : detections) {
-            if (one.isIn(selection) && !(one.isSilence() && isDaily(one))) {
-                found.add(one);
-            }
-        }
-        return found;
-    }
-
-    /**
-     * Returns whether traffic that has stopped also stopped at about the same time on the day
-     * before.
-     */
-    private boolean isDaily(DetectedIncident silence) throws InterruptedException {
-        long start = silence.start() - DAY_SECONDS;
-        long margin = Math.max(600, 2L * stepSeconds);
-        if (start < 3 * margin) {
-            return false;
-        }
-        SeriesSet series =
-                allSeries(TimeGrid.covering(start - 3 * margin, start + 3 * margin, stepSeconds));
-        TimeSeries requests = series.sum(silence.fault().worst().buckets().keySet());
-        TimeGrid grid = series.grid();
-        double before =
-                requests.stored(grid.stepOf(start - 3 * margin), grid.stepOf(start - margin));
-        double after =
-                requests.stored(grid.stepOf(start + margin), grid.stepOf(start + 3 * margin));
-        return before >= SilenceDetector.LEAST_MISSING
-                && after <= SilenceDetector.SILENT_SHARE * before;
-    }
-
-    private IncidentReport report(List<DetectedIncident> found, Set<Detail> details)
-            throws InterruptedException {
-        List<DetectedIncident> worst =
-                found.stream()
-                        .sorted(
-                                Comparator.comparing((DetectedIncident one) -> !one.isOngoing())
-                                        .thenComparing(WORST_FIRST))
-                        .limit(MAX_INCIDENTS)
-                        .toList();
-        int neighbours = worst.size() <= MAX_WITH_NEIGHBOURS ? 2 * BLOCKS_OF_LONG_RANGE : 0;
-        Map<DetectedIncident, Incident> described = new LinkedHashMap<>();
-        int examined = 0;
-        // A long range may run out of jobs, and must then have its worst incidents.
-        for (DetectedIncident one : isLong ? worst : worst.stream().sorted(AS_LISTED).toList()) {
-            if (isLong && examined > 0 && session.queries().jobs() > MAX_JOBS_OF_LONG_RANGE) {
-                break;
-            }
-            examined++;
-            boolean withAttributes =
-                    details.contains(Detail.ATTRIBUTES) && described.size() < WITH_ATTRIBUTES;
-            describe(one, limitOf(one, neighbours), withAttributes)
-                    .ifPresent(incident -> described.put(one, incident));
-        }
-        if (examined < found.size()) {
+    private IncidentReport report(List<RatedIncident> found, Set<Detail> details) throws InterruptedException {
+        Map<RatedIncident, Optional<Incident>> described = describe(found.stream().sorted(WORST_FIRST).toList(), details);
+        if (described.size() < found.size()) {
             warnings.add(
                     "These are the worst %d of %d incidents. Choose a shorter time to see all."
-                            .formatted(examined, found.size()));
+                            .formatted(described.size(), found.size()));
         }
-        List<DetectedIncident> listed = described.keySet().stream().sorted(AS_LISTED).toList();
-        List<Incident> incidents = listed.stream().map(described::get).toList();
+        List<RatedIncident> listed =
+                described.keySet().stream().filter(one -> described.get(one).isPresent()).sorted(AS_LISTED).toList();
+        List<Incident> incidents = listed.stream().map(one -> described.get(one).orElseThrow()).toList();
         Comparison first = incidents.isEmpty() ? null : incidents.getFirst().compared();
         ChangeReport changes =
                 details.contains(Detail.CHANGES) && first != null
-                        ? compare(first, limitOf(listed.getFirst(), neighbours))
+                        ? compare(first, listed.getFirst().detected(), found.size())
                         : null;
         warnings.addAll(session.unreadable());
         return new IncidentReport(incidents, 1000L * stepSeconds, changes, List.copyOf(warnings));
     }
 
-    private SampleLimit limitOf(DetectedIncident detected, int neighbours) {
-        SeriesKey cause = detected.fault().cause(detected.kind()).subject();
-        return new SampleLimit(
-                isLong ? BLOCKS_OF_LONG_RANGE : SampleLimit.COMPARED.blocks(),
-                isLong ? neighbours : SampleLimit.COMPARED.neighbours(),
-                isLong,
-                error ->
-                        detected.kind().isError()
-                                && error.service().equals(cause.service())
-                                && (cause.operation().isEmpty()
-                                        || error.operation().equals(cause.operation())));
+    /**
+     * Describes incidents in the given order, until the request's jobs are used up. The result is
+     * empty for an incident that affected none of the queried traces.
+     */
+    private Map<RatedIncident, Optional<Incident>> describe(List<RatedIncident> worstFirst, Set<Detail> details)
+            throws InterruptedException {
+        jobsOfDetection = session.queries().jobs();
+        List<RatedIncident> chosen = worstFirst.stream().limit(MAX_INCIDENTS).toList();
+        List<RatedIncident> withAttributes = chosen.stream().sorted(AS_LISTED).limit(WITH_ATTRIBUTES).toList();
+        Set<Detail> others = Sets.difference(details, Set.of(Detail.ATTRIBUTES));
+        Map<RatedIncident, Optional<Incident>> described = new LinkedHashMap<>();
+        for (RatedIncident one : chosen) {
+            if (jobsOfDescribing() > MAX_JOBS) {
+                break;
+            }
+            described.put(
+                    one,
+                    describe(one, limitOf(one.detected(), chosen.size()), withAttributes.contains(one) ? details : others));
+        }
+        return described;
     }
 
-    /** Returns the incident as users see it; empty if it affected none of the queried traces. */
-    private Optional<Incident> describe(
-            DetectedIncident one, SampleLimit limit, boolean withAttributes)
+    private int jobsOfDescribing() {
+        return session.queries().jobs() - jobsOfDetection;
+    }
+
+    private SampleLimit limitOf(DetectedIncident detected, int incidents) {
+        Anomaly cause = detected.cause();
+        SeriesKey subject = cause.subject();
+        Predicate<Stratum> focus =
+                error ->
+                        cause instanceof ErrorAnomaly
+                                && error.service().equals(subject.service())
+                                && (subject.operation().isEmpty() || error.operation().equals(subject.operation()));
+        boolean isCostly =
+                jobsOfDescribing() > MAX_UNSAMPLED_JOBS || detected.end() - detected.start() > MAX_UNSAMPLED_SECONDS;
+        return isLong || (isLarge && isCostly)
+                ? new SampleLimit(SAMPLED_BLOCKS, incidents <= MAX_WITH_NEIGHBOURS ? 2 * SAMPLED_BLOCKS : 0, true, focus)
+                : new SampleLimit(SampleLimit.COMPARED.blocks(), SampleLimit.COMPARED.neighbours(), false, focus);
+    }
+
+    private Optional<Incident> describe(RatedIncident rated, SampleLimit limit, Set<Detail> details)
             throws InterruptedException {
-        if (!selection.isEverything() && filtered == null && !mayConcernFilter(one)) {
+        DetectedIncident one = rated.detected();
+        if (!selection.isEverything() && !isFiltered(one) && !mayConcernFilter(one)) {
             return Optional.empty();
         }
-        Comparison times = one.isFailing() ? null : comparisonOf(one);
-        Optional<Incident> incident =
-                new IncidentDescriber(one, populationOf(one, selection, limit), withAttributes)
-                        .incident(times);
+        Comparison times = one.isFailing() ? null : ComparedTimes.of(one, detections);
+        Optional<Incident> incident = new IncidentDescriber(rated, populationOf(one, selection, limit), details).incident(times);
         if (incident.isEmpty() && silencing.contains(one)) {
             // A service that is down has no spans in the requests that fail because of it, so the
             // filter misses them. Use all traces instead.
-            return new IncidentDescriber(
-                            one, populationOf(one, selection.everything(), limit), withAttributes)
-                    .incident(times);
+            return new IncidentDescriber(rated, populationOf(one, selection.everything(), limit), details).incident(times);
         }
         return incident;
     }
@@ -489,64 +467,21 @@ public final class Incidents {
                 detected.isFailing() && detected.isOngoing()
                         ? Math.max(detected.start(), selection.startSeconds())
                         : detected.start();
-        Selection time =
-                traces.during(
-                        start,
-                        Math.max(
-                                start, detected.isOngoing() ? detected.end() : detected.end() - 1));
-        return filtered != null && !traces.isEverything() && !detected.isSilence()
-                ? filtered.during(time.startSeconds(), time.endSeconds(), Stratum.Kind.ERROR)
-                : Population.of(session, time, limit, time.seconds(), Stratum.Kind.ERROR);
+        Selection time = traces.during(start, Math.max(start, detected.isOngoing() ? detected.end() : detected.end() - 1));
+        if (isFiltered(detected) && !traces.isEverything() && !detected.isSilence()) {
+            return filtered.during(time.startSeconds(), time.endSeconds(), Stratum.Kind.ERROR);
+        }
+        // A filter makes counting slower, so the environment is tested only where it matters.
+        Selection own = time.isEverything() && detected.showsElsewhere() ? time.withQuery(detected.inEnvironment(time.query())) : time;
+        return Population.of(session, own, limit, time.seconds(), Stratum.Kind.ERROR);
     }
 
-    private ChangeReport compare(Comparison times, SampleLimit limit) throws InterruptedException {
+    private ChangeReport compare(Comparison times, DetectedIncident detected, int incidents) throws InterruptedException {
         Selection current = selection.during(times.start(), times.end());
         Selection baseline = selection.during(times.baselineStart(), times.baselineEnd());
-        return (filtered == null
-                        ? Changes.between(session, current, baseline, limit)
-                        : Changes.within(filtered, current, baseline))
+        return (isFiltered(detected)
+                        ? Changes.within(filtered, current, baseline)
+                        : Changes.between(session, current, baseline, limitOf(detected, incidents)))
                 .report(false, true);
-    }
-
-    /**
-     * Chooses the time ranges for comparing an incident with a healthy time before it, the
-     * baseline. An incident of more than four steps loses its first and last step, which it covers
-     * only in part. The baseline avoids earlier incidents, since the recovery from one would look
-     * like a change.
-     */
-    private Comparison comparisonOf(DetectedIncident detected) {
-        long length = detected.end() - detected.start();
-        long margin = length > 4L * stepSeconds ? stepSeconds : 0;
-        long wanted =
-                Math.clamp(
-                        length,
-                        (long) BASELINE_STEPS * stepSeconds,
-                        (long) TimeGrid.USUAL * stepSeconds);
-        long earliest = detected.start() - (long) TimeGrid.USUAL * stepSeconds;
-        long least = (long) LEAST_BASELINE_STEPS * stepSeconds;
-        long to = detected.start();
-        long from = to - wanted;
-        List<DetectedIncident> ended =
-                detections.stream()
-                        .filter(
-                                one ->
-                                        !one.isOngoing()
-                                                && one.start() < detected.start()
-                                                && one.end() <= detected.start() + stepSeconds)
-                        .sorted(Comparator.comparingLong(one -> -one.end()))
-                        .toList();
-        for (DetectedIncident earlier : ended) {
-            if (to - earlier.end() > least) {
-                from = Math.max(from, earlier.end() + stepSeconds);
-            } else if (earlier.start() < to && earlier.start() > earliest && !earlier.isFailing()) {
-                to = earlier.start();
-                from = to - wanted;
-            }
-        }
-        return new Comparison(
-                detected.start() + margin,
-                detected.isOngoing() ? detected.end() : detected.end() - margin - 1,
-                Math.max(0, from),
-                Math.max(0, to - 1));
     }
 }

@@ -32,7 +32,7 @@ final class Releases {
 
     static Optional<IncidentReport.Release> behind(Anomaly anomaly, SeriesSet series) {
         List<Deployment> deployments = series.deploymentsOf(anomaly.buckets().keySet());
-        int end = Math.min(anomaly.to(), anomaly.from() + TimeGrid.SLICE);
+        int end = Math.min(anomaly.to(), after(anomaly, TimeGrid.SLICE));
         Map<Deployment, Double> bad =
                 Maps.toMap(
                         deployments,
@@ -56,6 +56,12 @@ final class Releases {
                 .flatMap(one -> ifNew(one, anomaly, series));
     }
 
+    /** Returns the first step that begins at least so many fine steps after an anomaly's start. */
+    private static int after(Anomaly anomaly, int fineSteps) {
+        TimeGrid grid = anomaly.period().grid();
+        return grid.stepOf(anomaly.period().startSecond() + (long) fineSteps * grid.stepSeconds() - 1) + 1;
+    }
+
     private static Optional<IncidentReport.Release> ifNew(
             Deployment affected, Anomaly anomaly, SeriesSet series) {
         List<SeriesKey> routes =
@@ -71,18 +77,18 @@ final class Releases {
         // rolled back.
         int first = anomaly.to();
         for (int step = anomaly.to() - 1;
-                step >= anomaly.from() - LEAD_STEPS - TimeGrid.SLICE;
+                step >= after(anomaly, -LEAD_STEPS - TimeGrid.SLICE);
                 step--) {
             if (own.stored(step, step + 1) > 0) {
                 first = step;
             } else if (step < anomaly.from()
-                    && first - step >= TimeGrid.SLICE
+                    && series.grid().seconds(step, first) >= (long) TimeGrid.SLICE * series.grid().stepSeconds()
                     && others.stored(step, first) > 0) {
                 break;
             }
         }
         int start = first;
-        if (start < anomaly.from() - LEAD_STEPS
+        if (start < after(anomaly, -LEAD_STEPS)
                 || others.stored(start - TimeGrid.USUAL, start) == 0) {
             return Optional.empty();
         }

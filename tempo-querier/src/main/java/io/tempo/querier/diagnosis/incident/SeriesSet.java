@@ -15,10 +15,15 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -39,38 +44,116 @@ final class SeriesSet {
     private final Map<SeriesKey, List<SeriesKey>> ofAllRoutes;
     private final Map<String, List<SeriesKey>> byService;
     private final Map<List<String>, TimeSeries> traffic = new HashMap<>();
+    private final Map<String, SeriesSet> environments = new HashMap<>();
     private final LongConsumer memory;
     private long trafficBytes;
 
-    /** One stored series, given by its number in a {@link RouteSeries}. */
-    private record Term(RouteSeries series, int number) {
-        SeriesKey key() {
-            return series.keys().get(number);
-        }
-    }
+    /** The set of which this is one environment; null if it has all. */
+    private final SeriesSet whole;
+
+    private final String environment;
 
     /**
-     * Indexes the time series of a list by their keys.
+     * One stored series.
+     *
+     * @param cells visits its counts, whose steps last {@code stepSeconds}
+     */
+    record Term(SeriesKey key, long stepSeconds, Consumer<RouteSeries.CellVisitor> cells) {}
+
+    /**
+     * Indexes time series by their keys.
      *
      * @param memory is told how many bytes the {@link TimeSeries} that are built from this set
      *     currently take, and throws if the query may not use that much memory
      */
-    SeriesSet(TimeGrid grid, SeriesList list, LongConsumer memory) {
-        this.memory = memory;
+    SeriesSet(TimeGrid grid, Stream<Term> all, LongConsumer memory) {
+        this(grid, indexed(all), memory, null, null);
+    }
+
+    private SeriesSet(
+            TimeGrid grid,
+            Map<SeriesKey, List<Term>> terms,
+            LongConsumer memory,
+            SeriesSet whole,
+            String environment) {
         this.grid = grid;
-        Map<SeriesKey, List<Term>> found = new HashMap<>();
-        for (RouteSeries one : list.terms()) {
-            for (int number = 0; number < one.keys().size(); number++) {
-                found.computeIfAbsent(one.keys().get(number).pooled(), _ -> new ArrayList<>())
-                        .add(new Term(one, number));
-            }
-        }
-        terms = new LinkedHashMap<>();
-        new TreeMap<>(Maps.uniqueIndex(found.keySet(), SeriesKey::text))
-                .values()
-                .forEach(key -> terms.put(key, found.get(key)));
+        this.terms = terms;
+        this.memory = memory;
+        this.whole = whole;
+        this.environment = environment;
         ofAllRoutes = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::ofAllRoutes));
         byService = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::service));
+    }
+
+    static Stream<Term> termsOf(SeriesList list) {
+        return list.terms().stream().flatMap(SeriesSet::termsOf);
+    }
+
+    private static Stream<Term> termsOf(RouteSeries series) {
+        return IntStream.range(0, series.keys().size())
+                .mapToObj(
+                        number ->
+                                new Term(
+                                        series.keys().get(number),
+                                        series.stepSeconds(),
+                                        visitor -> series.forEach(number, visitor)));
+    }
+
+    private static Map<SeriesKey, List<Term>> indexed(Stream<Term> all) {
+        Map<SeriesKey, List<Term>> found =
+                all.collect(Collectors.groupingBy(term -> term.key.pooled()));
+        Map<SeriesKey, List<Term>> sorted = new LinkedHashMap<>();
+        new TreeMap<>(Maps.uniqueIndex(found.keySet(), SeriesKey::text))
+                .values()
+                .forEach(key -> sorted.put(key, found.get(key)));
+        return sorted;
+    }
+
+    /**
+     * Returns a set for each environment if a service runs in several. Otherwise it returns only
+     * this set, since services that call each other may not all state their environment.
+     */
+    List<SeriesSet> byEnvironment() {
+        boolean isShared =
+                byService.values().stream().anyMatch(keys -> environmentsOf(keys).size() > 1);
+        return isShared ? environmentsOf(keys()).stream().map(this::in).toList() : List.of(this);
+    }
+
+    private Set<String> environmentsOf(Collection<SeriesKey> keys) {
+        return termsOf(keys)
+                .map(term -> term.key.deployment().environment())
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the series of this set that are in the environment of another, if that has one. */
+    SeriesSet like(SeriesSet other) {
+        return other.environment().map(this::in).orElse(this);
+    }
+
+    private SeriesSet in(String name) {
+        return environments.computeIfAbsent(
+                name,
+                _ -> {
+                    Map<SeriesKey, List<Term>> own = new LinkedHashMap<>();
+                    terms.forEach(
+                            (key, all) -> {
+                                for (Term term : all) {
+                                    if (term.key.deployment().environment().equals(name)) {
+                                        own.computeIfAbsent(key, _ -> new ArrayList<>()).add(term);
+                                    }
+                                }
+                            });
+                    return new SeriesSet(grid, own, memory, this, name);
+                });
+    }
+
+    /** Returns the environment to which this set is limited; empty if it has all. */
+    Optional<String> environment() {
+        return Optional.ofNullable(environment);
+    }
+
+    SeriesSet ofAllEnvironments() {
+        return whole == null ? this : whole;
     }
 
     TimeGrid grid() {
@@ -113,28 +196,38 @@ final class SeriesSet {
     TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
         List<Term> some = termsOf(keys).filter(term -> test.test(term.key().deployment())).toList();
         return new TimeSeries(
-                grid.steps(), consumer -> some.forEach(term -> visit(term, consumer)));
+                grid.steps(), consumer -> some.forEach(term -> visit(term, 0, consumer)));
     }
 
     private Stream<Term> termsOf(Collection<SeriesKey> keys) {
         return keys.stream().flatMap(key -> terms.getOrDefault(key, List.of()).stream());
     }
 
-    private void visit(Term term, TimeSeries.Consumer consumer) {
-        double weight = term.key().adjustedCount();
-        long stored = term.series.stepSeconds();
-        term.series.forEach(
-                term.number,
-                (step, bucket, requests, calls, micros) -> {
-                    long second = step * stored - grid.firstSecond();
-                    if (second >= 0 && second < (long) grid.steps() * grid.stepSeconds()) {
-                        consumer.accept(
-                                (int) (second / grid.stepSeconds()),
-                                bucket,
-                                weight,
-                                requests,
-                                calls,
-                                micros);
+    /**
+     * Adds up time series whose duration buckets are shifted, so that the given bucket of each
+     * becomes the bucket {@code aligned}.
+     */
+    TimeSeries sumAligned(Map<SeriesKey, Integer> buckets, int aligned) {
+        return new TimeSeries(
+                grid.steps(),
+                consumer ->
+                        termsOf(buckets.keySet())
+                                .forEach(
+                                        term ->
+                                                visit(
+                                                        term,
+                                                        aligned - buckets.get(term.key.pooled()),
+                                                        consumer)));
+    }
+
+    private void visit(Term term, int shift, TimeSeries.Consumer consumer) {
+        double weight = term.key.adjustedCount();
+        term.cells.accept(
+                (stored, bucket, requests, calls, micros) -> {
+                    int step = grid.stepOf(stored * term.stepSeconds);
+                    if (step >= 0 && step < grid.steps()) {
+                        int shifted = Math.clamp(bucket + shift, 0, RouteSeries.BUCKETS - 1);
+                        consumer.accept(step, shifted, weight, requests, calls, micros);
                     }
                 });
     }

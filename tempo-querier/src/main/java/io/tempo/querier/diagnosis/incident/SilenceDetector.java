@@ -54,6 +54,7 @@ final class SilenceDetector {
     private static final int UNUSUAL_PAUSES = 2;
 
     private final SeriesSet series;
+ private final TimeGrid grid;
     private final CallGraph graph;
     private final int steps;
     private final List<Anomaly> found = new ArrayList<>();
@@ -64,8 +65,7 @@ final class SilenceDetector {
      * for a consumer, to the messages that were sent to it.
      */
     private record Traffic(
-            Anomaly.Kind kind,
-            SeriesKey subject,
+            boolean isOfAllServices, SeriesKey subject,
             List<SeriesKey> keys,
             TimeSeries requests,
             Exposure exposure) {}
@@ -82,6 +82,7 @@ final class SilenceDetector {
     private SilenceDetector(SeriesSet series, CallGraph graph, int steps) {
         this.graph = graph;
         this.series = series;
+ this.grid = series.grid();
         this.steps = steps;
     }
 
@@ -95,33 +96,27 @@ final class SilenceDetector {
         if (series.services().size() > 1) {
             search.add(
                     new Traffic(
-                            Anomaly.Kind.BLACKOUT,
-                            SeriesKey.of("", "", SeriesKey.Kind.REQUESTS),
+                            true, SeriesKey.of("", "", SeriesKey.Kind.REQUESTS),
                             series.keys().stream().filter(key -> key.kind().isTraffic()).toList(),
                             series.allRequests(),
-                            (from, to) -> to - from));
+                            series.grid()::seconds));
         }
         // While all services are silent, no single service is expected to send anything.
         List<Anomaly> blackouts = List.copyOf(search.found);
         Exposure time =
-                (from, to) ->
-                        to
-                                - from
-                                - blackouts.stream()
-                                        .mapToInt(
-                                                one ->
-                                                        Math.max(
-                                                                0,
-                                                                Math.min(to, one.to())
-                                                                        - Math.max(
-                                                                                from, one.from())))
-                                        .sum();
+                (from, to) -> {
+                    long seconds = search.grid.seconds(from, to);
+                    for (Anomaly one : blackouts) {
+                        seconds -= Math.max(0, search.grid.seconds(Math.max(from, one.from()), Math.min(to, one.to())));
+                    }
+                    return (double) seconds;
+                };
         for (String service : series.services()) {
             List<SeriesKey> requests =
                     series.keysOf(service, key -> key.kind() == SeriesKey.Kind.REQUESTS);
             search.add(
                     new Traffic(
-                            Anomaly.Kind.SILENCE,
+                            false,
                             SeriesKey.of(service, "", SeriesKey.Kind.REQUESTS),
                             requests,
                             series.sum(requests),
@@ -153,7 +148,7 @@ final class SilenceDetector {
         TimeSeries sent = series.sum(producers);
         add(
                 new Traffic(
-                        Anomaly.Kind.SILENCE,
+                        false,
                         producers.isEmpty() ? consumer : queues.getFirst(),
                         List.of(consumer),
                         series.sum(List.of(consumer)),
@@ -162,16 +157,16 @@ final class SilenceDetector {
 
     private void add(Traffic traffic) {
         for (int step = 1; step < steps; step++) {
-            if (traffic.requests.stored(step - 1, step) > 0
-                    && traffic.requests.stored(step, step + LEAST_STEPS)
-                            <= 2
-                                    * SILENT_SHARE
-                                    * traffic.requests.stored(step - LEAST_STEPS, step)) {
+            if (traffic.requests.stored(step - 1, step) > 0 && perSecond(traffic.requests, step, step + LEAST_STEPS) <= 2 * SILENT_SHARE * perSecond(traffic.requests, step - LEAST_STEPS, step)) {
                 Optional<Anomaly> silence = from(step, traffic);
                 silence.ifPresent(found::add);
                 step = silence.map(Anomaly::to).orElse(step);
             }
         }
+    }
+
+    private double perSecond(TimeSeries requests, int from, int to) {
+        return requests.stored(from, to) / (double) grid.seconds(from, to);
     }
 
     private Optional<Anomaly> from(int from, Traffic traffic) {
@@ -209,10 +204,10 @@ final class SilenceDetector {
         int sudden =
                 Math.min(
                         to,
-                        from + Math.max(LEAST_STEPS, SUDDEN_SECONDS / series.grid().stepSeconds()));
+                        Math.max(from + LEAST_STEPS, grid.stepOf(grid.second(from) + SUDDEN_SECONDS)));
         if (to - from < LEAST_STEPS
                 || came.requests() > SILENT_SHARE * expected
-                || (traffic.kind == Anomaly.Kind.BLACKOUT && anyGoesOn(first, from, sudden))
+                || (traffic.isOfAllServices && anyGoesOn(first, from, sudden))
                 || surprise(
                                 storedRate * exposure.between(from, sudden),
                                 requests.stored(from, sudden))
@@ -221,29 +216,33 @@ final class SilenceDetector {
                         < PAUSE_FACTOR * usualPause(traffic, rate, first, from)) {
             return Optional.empty();
         }
-        double perStep = usual.stored() / (from - first);
+        double perStep = perSecond(requests, first, from) * grid.stepSeconds();
+        boolean isOver = to < steps && requests.stored(to, steps) > 0 && lead < best - LEAST_MISSING / 4;
         // The time before the first request of a new consumer says nothing about its usual rate.
-        int activeSteps = from - firstStepBefore(from, requests);
+        long activeSeconds = grid.seconds(firstStepBefore(from, requests), from);
+        boolean isLong = grid.seconds(from, to) >= (long) LONG_STEPS * grid.stepSeconds();
         return Optional.of(
-                new Anomaly(
-                        traffic.kind,
+                new SilenceAnomaly(
                         traffic.subject,
-                        from,
-                        to,
-                        to < steps
-                                && requests.stored(to, steps) > 0
-                                && lead < best - LEAST_MISSING / 4,
-                        (int) Math.min(TimeGrid.SLICE, 3 / perStep),
-                        expected - came.requests(),
-                        !isLeftAlone(traffic, first, from, to)
-                                || (to - from >= LONG_STEPS && came.requests() <= expected / 50),
+                        new Period(grid, from, to, isOver, (int) Math.min(TimeGrid.SLICE, 3 / perStep)),
                         Maps.toMap(traffic.keys, _ -> 0),
-                        new Anomaly.Level(
-                                usual,
-                                new RequestSums(
-                                        usual.requests() / activeSteps, usual.stored(), 0, 0)),
-                        new Anomaly.Level(new RequestSums(expected, 0, 0, 0), came),
+                        !isLeftAlone(traffic, first, from, to) || (isLong && came.requests() <= expected / 50),
+                        traffic.isOfAllServices,
+                        usual.requests() / (double) activeSeconds,
+                        expected,
+                        came,
                         step -> exposure.between(from, step)));
+    }
+
+    /** Returns whether the same traffic also stopped at about the same time on the day before. */
+    static boolean stoppedADayBefore(SilenceAnomaly silence, SeriesSet history) {
+        TimeGrid grid = history.grid();
+        long start = silence.period().startSecond() - TimeGrid.DAY_SECONDS;
+        long margin = Math.max(TimeGrid.COARSE_SECONDS, 2L * silence.period().grid().stepSeconds());
+        TimeSeries requests = history.sum(silence.buckets().keySet());
+        double before = requests.stored(grid.stepOf(start - 3 * margin), grid.stepOf(start - margin));
+        double after = requests.stored(grid.stepOf(start + margin), grid.stepOf(start + 3 * margin));
+        return before >= LEAST_MISSING && after <= SILENT_SHARE * before;
     }
 
     /**
@@ -256,12 +255,7 @@ final class SilenceDetector {
                 .map(service -> series.requestsTo(service, ""))
                 .anyMatch(
                         one ->
-                                one.stored(from + 1, to)
-                                        > 2
-                                                * SILENT_SHARE
-                                                * one.stored(first, from)
-                                                * (to - from)
-                                                / (from - first));
+                                one.stored(from + 1, to) > 2 * SILENT_SHARE * perSecond(one, first, from) * (double) grid.seconds(from, to));
     }
 
     /**
@@ -282,7 +276,7 @@ final class SilenceDetector {
         double usual = calls.between(first, from).calls();
         return traffic.subject.kind() == SeriesKey.Kind.REQUESTS
                 && usual >= traffic.requests.between(first, from).requests() / 2
-                && calls.between(from, to).calls() / (to - from) < usual / (from - first) / 2;
+                && calls.between(from, to).calls() / (double) grid.seconds(from, to) < usual / (double) grid.seconds(first, from) / 2;
     }
 
     /**
@@ -330,8 +324,8 @@ final class SilenceDetector {
      * Returns the first step of the time from which the usual request rate is measured: an hour
      * before {@code step}, or later if there were no {@code requests} until then.
      */
-    private static int firstStepBefore(int step, TimeSeries requests) {
-        int first = Math.max(0, step - TimeGrid.USUAL);
+    private int firstStepBefore(int step, TimeSeries requests) {
+ int first = Math.max(0, grid.stepBefore(step, grid.usualSeconds()));
         while (requests.stored(first, first + 1) == 0 && first < step - 1) {
             first++;
         }
@@ -340,7 +334,7 @@ final class SilenceDetector {
 
     /**
      * Returns a cautious estimate of the usual request rate from step {@code first} to {@code end},
-     * per time step or per message sent. It is the lowest of the rate at the start, the median
+     * per second or per message sent. It is the lowest of the rate at the start, the median
      * rate, and the rate at the end. So a batch job that began in between has the rate 0.
      */
     private static double rate(Traffic traffic, int first, int end) {
@@ -363,7 +357,7 @@ final class SilenceDetector {
 
     /**
      * Returns the length of a long but normal pause in the traffic from step {@code first} to
-     * {@code end}, such as the pause between the runs of a job. It is measured in time steps, or in
+     * {@code end}, such as the pause between the runs of a job. It is measured in seconds, or in
      * messages sent.
      */
     private static double usualPause(Traffic traffic, double rate, int first, int end) {

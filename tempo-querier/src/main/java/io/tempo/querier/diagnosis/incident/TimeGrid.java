@@ -4,12 +4,18 @@ import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SummedRows;
 
 /**
- * Divides the time that is read into steps of equal length, numbered from 0.
+ * Divides the time that is read into steps, numbered from 0. The first steps may be longer than the
+ * others, so that looking back for a day costs little.
  *
- * @param firstSecond the start of step 0 in Unix seconds; a multiple of the length of a {@link
- *     #SLICE}
+ * @param firstSecond the start of step 0 in Unix seconds
+ * @param coarseSteps how many of the first steps last {@link #COARSE_SECONDS}
+ * @param stepSeconds the length of the other steps
  */
-record TimeGrid(long firstSecond, int stepSeconds, int steps) {
+record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int steps) {
+
+    static final int HOUR_SECONDS = 3600;
+    static final int DAY_SECONDS = 24 * HOUR_SECONDS;
+    static final int COARSE_SECONDS = 600;
 
     /**
      * The number of time steps in a slice, which is five minutes with steps of ten seconds. When
@@ -20,9 +26,19 @@ record TimeGrid(long firstSecond, int stepSeconds, int steps) {
 
     /**
      * The number of earlier time steps that a step is compared with. With steps of ten seconds,
-     * this is one hour.
+     * this is one hour. A coarse step is compared with all steps before it, which reveals slow
+     * drifts.
      */
     static final int USUAL = 12 * SLICE;
+
+    /** An incident lasts for up to a day, and needs a baseline before that. */
+    private static final int LOOK_BACK_SECONDS = DAY_SECONDS + 2 * HOUR_SECONDS;
+
+    /**
+     * The fine steps before a range. They hold the whole baseline of an incident that begins in the
+     * range, so that it is the same in every range.
+     */
+    private static final int FINE_STEPS_BEFORE = USUAL + 3 * SLICE;
 
     /**
      * The most steps in a queried range. A range of up to six hours gets steps of ten seconds, and
@@ -48,21 +64,64 @@ record TimeGrid(long firstSecond, int stepSeconds, int steps) {
                 .orElse(Math.ceilDiv(stepSeconds, longest) * longest);
     }
 
-    /** Returns a grid that covers the Unix seconds from {@code start} to {@code end}. */
+    /** Returns a grid of equal steps that covers the Unix seconds from start to end. */
     static TimeGrid covering(long start, long end, int stepSeconds) {
         long slice = (long) SLICE * stepSeconds;
         long first = Math.max(0, start) / slice * slice;
         return new TimeGrid(
-                first, stepSeconds, (int) ((Math.max(first, end) - first) / stepSeconds + 1));
+                first, 0, stepSeconds, (int) ((Math.max(first, end) - first) / stepSeconds + 1));
+    }
+
+    /** Returns a grid that covers the Unix seconds from start to end, and 26 hours before. */
+    static TimeGrid lookingBack(long start, long end, int stepSeconds) {
+        // The fine steps begin at the end of a coarse one, and move only twice an hour.
+        long unit = 6L * SLICE * stepSeconds;
+        long fine = Math.max(0, start - (long) FINE_STEPS_BEFORE * stepSeconds) / unit * unit;
+        long missing = fine - Math.max(0, start - LOOK_BACK_SECONDS);
+        // Whole hours keep the fine steps aligned with the minutes in which baselines are shared.
+        int hours = (int) Math.ceilDiv(Math.max(0, missing), HOUR_SECONDS);
+        int coarse = hours * HOUR_SECONDS / COARSE_SECONDS;
+        return new TimeGrid(
+                fine - (long) hours * HOUR_SECONDS,
+                coarse,
+                stepSeconds,
+                coarse + covering(fine, end, stepSeconds).steps);
+    }
+
+    /** Returns the Unix second at which the steps of {@link #stepSeconds} begin. */
+    long fineSecond() {
+        return firstSecond + (long) coarseSteps * COARSE_SECONDS;
+    }
+
+    boolean isCoarse(int step) {
+        return coarseSteps > 0 && step < coarseSteps;
     }
 
     /** Returns the Unix second at which a step begins. */
     long second(int step) {
-        return firstSecond + (long) step * stepSeconds;
+        return fineSecond()
+                + (long) (step - coarseSteps) * (isCoarse(step) ? COARSE_SECONDS : stepSeconds);
+    }
+
+    /** Returns the seconds from the start of one step to the start of another. */
+    long seconds(int from, int to) {
+        return second(to) - second(from);
     }
 
     /** Returns the step that contains a Unix second. The step may lie outside the grid. */
     int stepOf(long second) {
-        return (int) Math.floorDiv(second - firstSecond, stepSeconds);
+        long since = second - fineSecond();
+        int length = since < 0 && coarseSteps > 0 ? COARSE_SECONDS : stepSeconds;
+        return coarseSteps + (int) Math.floorDiv(since, length);
+    }
+
+    /** Returns the step that contains the time so many seconds before the start of a step. */
+    int stepBefore(int step, long seconds) {
+        return stepOf(second(step) - seconds);
+    }
+
+    /** Returns the length of {@link #USUAL} fine steps. */
+    long usualSeconds() {
+        return (long) USUAL * stepSeconds;
     }
 }

@@ -7,6 +7,8 @@
  *   <li>{@code AnomalyDetector} and {@code SilenceDetector} find the anomalies, in which a series
  *       differs from the hour before.
  *   <li>{@code Fault} groups the anomalies that begin and end together in related services.
+ *   <li>{@code RatedIncident} links the occurrences of a fault, and {@code SeverityRules} compares
+ *       them with the day before.
  *   <li>{@code IncidentDescriber} reads the index rows of a fault's time, and describes the fault.
  * </ol>
  */

@@ -6,10 +6,12 @@ import com.google.common.collect.Interners;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.names.Masks;
 import io.tempo.core.names.NameList;
 
 import java.util.List;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -33,6 +35,14 @@ public record Deployment(String environment, String version) {
                     .<TableColumn>map(
                             key -> new TableColumn.Attribute(AttributeScope.RESOURCE, key, true))
                     .toList();
+
+    /** Returns a TraceQL condition for the spans of an environment, or for "", of none. */
+    public static String condition(String environment) {
+        String test = " = " + (environment.isEmpty() ? "nil" : Masks.literal(environment));
+        return ENVIRONMENT.stream()
+                .map(key -> "resource." + key + test)
+                .collect(Collectors.joining(environment.isEmpty() ? " && " : " || "));
+    }
 
     /** Returns the deployment of each resource of a table. */
     static List<Deployment> ofResources(TraceTable table) {
