@@ -9,6 +9,8 @@ export interface Incident {
   id: string;
   /** `failing` if most calls have failed for as long as the server has looked back. */
   kind: 'errors' | 'failing' | 'slower' | 'more_calls' | 'fewer_calls';
+  /** Minor incidents are not sent as alerts by default. */
+  severity: 'critical' | 'warning' | 'minor';
   service: string;
   operation: string;
   /** The cause, the requests that were hit, and one figure, each in words. */
@@ -20,6 +22,15 @@ export interface Incident {
   startUnixMs: number;
   endUnixMs: number;
   ongoing: boolean;
+  /** Whether it has lasted for a day. Its end is then no recovery. */
+  becameBaseline: boolean;
+  /** How often the fault has occurred in close succession, and when it first did. */
+  occurrences: number;
+  firstStartUnixMs: number;
+  /** TraceQL for the failed or slow spans. */
+  affectedQuery: string;
+  /** Only {@link incidentWithId} asks for it. */
+  chart?: IncidentChart;
   /** `group` is the id of a group of errors. */
   cause: { group: string; exceptionType: string; message: string } | null;
   /** One of the affected spans. */
@@ -30,6 +41,15 @@ export interface Incident {
   consequences: string[];
   /** The times, in unix seconds, for which `/api/changes` has its figures. */
   compared: { start: number; end: number; baselineStart: number; baselineEnd: number } | null;
+}
+
+/** The figure of an incident over time. A step without requests has no value. */
+export interface IncidentChart {
+  title: string;
+  unit: 'share' | 'ms' | 'calls' | 'perMinute';
+  startUnixMs: number;
+  stepMs: number;
+  values: (number | null)[];
 }
 
 /** The response of `/api/incidents`. */
@@ -48,4 +68,8 @@ export function incidentsOf(q: string, range: Range, signal: AbortSignal, withCh
     { q, start: range.start, end: range.end, attributes: 'false', changes, ...sharing() },
     signal,
   );
+}
+
+export function incidentWithId(id: string, q: string, signal: AbortSignal): Promise<Incidents> {
+  return askJson(`api/incidents/${encodeURIComponent(id)}`, { q, attributes: 'false', chart: 'true' }, signal);
 }

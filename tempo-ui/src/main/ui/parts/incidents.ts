@@ -1,5 +1,6 @@
 import type { Incident } from '../api/incidents';
-import type { View } from '../state/url';
+import type { Range } from '../state/range';
+import { linkTo, type View } from '../state/url';
 import { time, timeRange } from './format';
 
 export const INCIDENT_KINDS: Record<Incident['kind'], string> = {
@@ -10,8 +11,26 @@ export const INCIDENT_KINDS: Record<Incident['kind'], string> = {
   fewer_calls: 'Fewer calls',
 };
 
-export function periodOf({ startUnixMs, endUnixMs, ongoing }: Incident): string {
-  return ongoing ? `ongoing since ${time(startUnixMs)}` : `${timeRange(startUnixMs, endUnixMs)}, ended`;
+/** The server counts an incident's requests in steps of so many seconds. */
+const STEP = 10;
+
+export function periodOf({ startUnixMs, endUnixMs, ongoing, becameBaseline }: Incident): string {
+  const end = becameBaseline ? 'then the new baseline' : 'ended';
+  return ongoing ? `ongoing since ${time(startUnixMs)}` : `${timeRange(startUnixMs, endUnixMs)}, ${end}`;
+}
+
+/**
+ * The time in which the server has counted an incident's requests, including its last second. What fails from its first
+ * call on has no errors before. Its span counts where it starts, which may be as early as `earliest`.
+ */
+export function rangeOfIncident({ kind, startUnixMs, endUnixMs, ongoing }: Incident, earliest: number): Range {
+  const start = Math.min(STEP * Math.floor(startUnixMs / 1000 / STEP), kind === 'failing' ? earliest : Infinity);
+  const end = ongoing ? Math.ceil(endUnixMs / 1000) : STEP * Math.ceil(endUnixMs / 1000 / STEP) - 1;
+  return { start, end: Math.max(start + 1, end) };
+}
+
+export function changesLink(incident: Incident, { since, start, end }: View): string {
+  return linkTo({ p: 'changes', since, start, end, ...comparing(incident) });
 }
 
 /** The incident whose details a view shows. The start in the id of an ongoing one may still move. */

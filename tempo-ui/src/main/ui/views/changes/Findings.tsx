@@ -30,6 +30,9 @@ export function Findings({
 }) {
   const [isWhole, setWhole] = useState(false);
   const findings = folded(all, tree);
+  // Improvements must not look like the news while something is worse.
+  const isFolded = ({ kind }: Finding) => kind === 'faster' && all.some(isWorse);
+  const shown = isWhole ? findings : findings.filter(({ finding }) => !isFolded(finding)).slice(0, AT_FIRST);
   const times = { start: String(range.start), end: String(range.end) };
   if (findings.length === 0) {
     return (
@@ -42,7 +45,7 @@ export function Findings({
   return (
     <>
       <ol class="findings">
-        {findings.slice(0, isWhole ? undefined : AT_FIRST).map(({ finding, consequences }) => {
+        {shown.map(({ finding, consequences }) => {
           const { kind, text, message, query, example, baselineExample, shared, usual } = finding;
           return (
             <li class={isWorse(finding) ? 'worse' : 'better'}>
@@ -99,8 +102,8 @@ export function Findings({
       {isWhole && omittedFindings > 0 && (
         <p class="hint">{`and ${omittedFindings.toLocaleString('en')} less important ones`}</p>
       )}
-      {findings.length > AT_FIRST && !isWhole && (
-        <button type="button" onClick={() => setWhole(true)}>{`Show ${findings.length - AT_FIRST} more`}</button>
+      {findings.length > shown.length && (
+        <button type="button" onClick={() => setWhole(true)}>{`Show ${findings.length - shown.length} more`}</button>
       )}
     </>
   );

@@ -2,7 +2,7 @@ import type { CallNode, Finding } from '../../api/changes';
 
 /**
  * Puts findings under a more important one from which they follow: the self time of the caller of a changed call, and
- * calls of the same request that an error removes.
+ * calls of the same request that an error removes or ends early.
  */
 export function folded(
   findings: Finding[],
@@ -15,9 +15,9 @@ export function folded(
     nodes.length > 0 &&
     (kind === 'slower'
       ? cause.kind === 'more_calls' && cause.nodes.some((id) => nodes.includes(parents.get(id) ?? -1))
-      : kind === 'fewer_calls' &&
-        cause.kind === 'errors' &&
-        nodes.every((id) => id !== rootOf(id) && cause.nodes.map(rootOf).includes(rootOf(id))));
+      : cause.kind === 'errors' &&
+        nodes.every((id) => cause.nodes.map(rootOf).includes(rootOf(id))) &&
+        (kind === 'faster' || (kind === 'fewer_calls' && nodes.every((id) => id !== rootOf(id)))));
   const leading: ReturnType<typeof folded> = [];
   for (const finding of findings) {
     const cause = leading.find((one) => follows(finding, one.finding));

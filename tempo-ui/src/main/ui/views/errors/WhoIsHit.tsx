@@ -18,7 +18,6 @@ function standsOut({ distinctive, values }: Impact['fields'][number]): boolean {
 export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
   const { group } = impact;
   const spans = spansOf(group, view);
-  const alike = impact.fields.filter(({ distinct, values }) => distinct === 1 && values[0]?.othersShare === 1);
   // An attribute that is passed along has the same values in each service.
   const keys = impact.fields.map(({ key, values }) => JSON.stringify([key, values.map(({ value }) => value)]));
   const cards = impact.fields.filter((field, i) => standsOut(field) && keys.indexOf(keys[i]!) === i);
@@ -61,11 +60,7 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
           />
         )}
       </div>
-      <p class="hint alike">
-        {alike.length > 0 &&
-          visible(
-            `As in the other requests of this time: ${alike.map(({ service, key, values }) => `${service} ${withoutScope(key)} ${values[0]!.value}`).join(', ')}. `,
-          )}
+      <p class="hint more-differences">
         <a href={linkTo({ p: 'changes', against: 'rest', ...spans })}>What else differs</a>
       </p>
       {group.messages.length > 1 && (

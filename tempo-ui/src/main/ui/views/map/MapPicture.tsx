@@ -16,6 +16,7 @@ const OFTEN = 0.03;
 const SEVERAL = 5;
 /** Pixels for a character of a label. */
 const CHARACTER = 8;
+const NAME_WIDTH = NODE.width - 30;
 const DATABASE = 'M10 15c0 -3 10 -3 10 0v8c0 3 -10 3 -10 0zc0 3 10 3 10 0';
 const GLOBE = 'M15 13.5a5.5 5.5 0 1 0 .01 0M9.5 19h11M15 13.5c-4 3 -4 8 0 11c4 -3 4 -8 0 -11';
 
@@ -132,7 +133,7 @@ export function MapPicture({ nodes, drawing, view }: Props) {
                 ) : (
                   <path class="sign" transform="translate(-2 -6)" d={node.kind === 'database' ? DATABASE : GLOBE} />
                 )}
-                <text x={23} y={17.5}>
+                <text key={names.get(id)} ref={fitIntoBox} x={23} y={17.5} lengthAdjust="spacingAndGlyphs">
                   {names.get(id)}
                 </text>
               </g>
@@ -148,8 +149,17 @@ function lookOf(failed: number, all: number): string {
   return failed === 0 ? '' : failed >= Math.max(OFTEN * all, Math.min(SEVERAL, all / 2)) ? 'bad often' : 'bad';
 }
 
-function labelOf({ failed, calls, stopped }: Edge): string {
-  return stopped ? 'stopped' : failed < calls / 100 ? '<1%' : amount(failed / calls, 'share');
+/** Refusals are named if they outnumber the failures, since they may be what fails the caller. */
+function labelOf({ failed, refused, calls, stopped }: Edge): string {
+  const share = (some: number) => (some < calls / 100 ? '<1%' : amount(some / calls, 'share'));
+  return stopped ? 'stopped' : refused > failed ? `${share(failed)} + ${share(refused)} refused` : share(failed);
+}
+
+/** Condenses a name of wide characters that would overflow its box. */
+function fitIntoBox(text: SVGTextElement | null): void {
+  if (text && text.getComputedTextLength() > NAME_WIDTH) {
+    text.setAttribute('textLength', String(NAME_WIDTH));
+  }
 }
 
 function figuresOf(part: Edge | MapNode, nodes: Map<string, MapNode>): string {
@@ -158,5 +168,5 @@ function figuresOf(part: Edge | MapNode, nodes: Map<string, MapNode>): string {
     return `${part.name}: ${about(part.estimated ?? false, count(part.requests, 'request'))}, ${failed}`;
   }
   const ends = `From ${nodes.get(part.from)?.name} to ${nodes.get(part.to)?.name}`;
-  return `${ends}: ${part.linked ? 'span links' : `${about(part.estimated, count(part.calls, 'call'))}, ${failed}, p95 ${amount(part.p95Ms / 1000, 'seconds')}`}`;
+  return `${ends}: ${part.linked ? 'span links' : `${about(part.estimated, count(part.calls, 'call'))}, ${failed}, ${part.refused > 0 ? `${part.refused.toLocaleString('en')} refused, ` : ''}p95 ${amount(part.p95Ms / 1000, 'seconds')}`}`;
 }

@@ -15,6 +15,7 @@ const TraceView = later(
   <Loading text="Reading the trace …" />,
 );
 const VIEWS: Record<string, ReturnType<typeof later>> = {
+  incidents: later(() => import('../incidents/Incidents').then((view) => view.Incidents)),
   errors: later(() => import('../errors/Errors').then((view) => view.Errors)),
   changes: later(() => import('../changes/WhatChanged').then((view) => view.WhatChanged)),
   explore: later(() => import('../explore/Explore').then((view) => view.Explore)),
@@ -56,7 +57,8 @@ export function Page() {
   }, []);
   const [nextTheme, theme] = THEMES[settings.theme];
   // Saved links may name the comparison as a tab of Explore.
-  const wanted = view.p === 'explore' && view.tab === 'explain' ? 'changes' : view.p;
+  const wanted =
+    view.p === 'explore' && view.tab === 'explain' ? 'changes' : (view.p ?? (view.incident && 'incidents'));
   const page = wanted && (wanted === 'trace' || VIEWS[wanted]) ? wanted : 'search';
   const tab = page === 'live' ? 'search' : page;
   const Shown = VIEWS[page] ?? Search;
@@ -107,7 +109,7 @@ export function Page() {
           ?
         </button>
       </header>
-      <main class={page} tabIndex={-1}>
+      <main class={page === 'incidents' ? 'incidents-view' : page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
         {LINKS.map(([name, text]) => name === tab && <h1 class="unseen">{text}</h1>)}
         {page === 'trace' ? <TraceView key={view.id} /> : isTraceQl && <Shown />}
@@ -156,6 +158,7 @@ function focusContent(): boolean {
 
 const LINKS = [
   ['search', 'Search'],
+  ['incidents', 'Incidents'],
   ['errors', 'Errors'],
   ['changes', 'Changes'],
   ['explore', 'Explore'],

@@ -1,26 +1,19 @@
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 
-import { askJson } from '../../api/client';
 import type { Incident, Incidents } from '../../api/incidents';
 import { visible } from '../../api/values';
-import { count, shortened, time } from '../../parts/format';
-import { comparing, openedIn, periodOf } from '../../parts/incidents';
+import { count } from '../../parts/format';
+import { IncidentLines, lookOf } from '../../parts/IncidentLines';
+import { changesLink, openedIn, rangeOfIncident } from '../../parts/incidents';
 import { later } from '../../parts/later';
-import { Loading, Problem, Warnings } from '../../parts/Parts';
-import { useAnswer, type Answer } from '../../state/answer';
+import { Problem, Warnings } from '../../parts/Parts';
+import type { Answer } from '../../state/answer';
 import { rangeOf } from '../../state/range';
 import { addressOf, change, linkTo, type View } from '../../state/url';
 
 const ErrorDetails = later(() => import('../errors/ErrorDetails').then((view) => view.ErrorDetails));
 
 const AT_FIRST = 3;
-
-/** A link to an incident shows so many seconds around it. */
-const MARGIN = 900;
-
-function changesLink(incident: Incident, { since, start, end }: View): string {
-  return linkTo({ p: 'changes', since, start, end, ...comparing(incident) });
-}
 
 /** The incidents of a range. One with an error opens its group on the same page; the others lead to *Changes*. */
 export function IncidentList({
@@ -33,7 +26,10 @@ export function IncidentList({
   const [all, setAll] = useState(false);
   const { incidents = [], warnings = [] } = value ?? {};
   const opened = openedIn(view, incidents);
-  const shown = incidents.filter((one, i) => all || i < AT_FIRST || one === opened);
+  const isMinor = ({ severity }: Incident) => Number(severity === 'minor');
+  const shown = [...incidents]
+    .sort((a, b) => isMinor(a) - isMinor(b))
+    .filter((one, i) => all || i < AT_FIRST || one === opened);
   return (
     <>
       {incidents.length === 0 && failure === undefined && (
@@ -42,9 +38,9 @@ export function IncidentList({
         </p>
       )}
       {shown.map((incident) => {
-        const { cause, ongoing } = incident;
+        const { cause } = incident;
         const isOpen = incident === opened;
-        const look = ongoing ? 'incident' : 'incident ended';
+        const look = lookOf(incident);
         return cause ? (
           <button
             type="button"
@@ -52,11 +48,11 @@ export function IncidentList({
             aria-expanded={isOpen}
             onClick={() => change({ group: undefined, opened: isOpen ? undefined : incident.id }, true)}
           >
-            <Lines incident={incident} />
+            <IncidentLines incident={incident} />
           </button>
         ) : (
           <a class={look} aria-current={isOpen} href={changesLink(incident, view)}>
-            <Lines incident={incident} />
+            <IncidentLines incident={incident} />
           </a>
         );
       })}
@@ -73,41 +69,6 @@ export function IncidentList({
   );
 }
 
-function Lines({ incident }: { incident: Incident }) {
-  const { harm, figure, cause, release, startUnixMs } = incident;
-  const facts = [periodOf(incident), release && `release ${release.version}`];
-  // The server does not know the reader's time zone.
-  const title = incident.title.replace(/(?<= since )[\d:]+ UTC$/, time(startUnixMs));
-  const message = cause && !title.endsWith('”') && shortened(cause.message, 60);
-  return (
-    <>
-      <b>{visible(title)}</b> <small>{visible(facts.filter(Boolean).join(' · '))}</small>
-      <span>{visible([harm, figure, message].filter(Boolean).join(' · '))}</span>
-    </>
-  );
-}
-
-async function incidentWithId(id: string, signal: AbortSignal): Promise<Incident> {
-  const found: Incidents = await askJson(`api/incidents/${encodeURIComponent(id)}`, { attributes: 'false' }, signal);
-  return found.incidents[0]!;
-}
-
-/** Leads from the id of an incident to the first page at its time, with the incident opened. */
-export function LinkedIncident({ view }: { view: View }) {
-  const { value, failure } = useAnswer(
-    (signal) => incidentWithId(view.incident!, signal),
-    [view.incident, view.tenant],
-  );
-  useEffect(() => {
-    if (value) {
-      const end = Math.min(Math.ceil(value.endUnixMs / 1000) + MARGIN, Math.floor(Date.now() / 1000));
-      const start = Math.floor(value.startUnixMs / 1000) - MARGIN;
-      change({ incident: undefined, start: String(start), end: String(end), opened: value.id }, true);
-    }
-  }, [value]);
-  return failure === undefined ? <Loading text="Looking for the incident …" /> : <Problem failure={failure} />;
-}
-
 /** The incident that the user has opened, if it is among these. */
 export function OpenIncident({ incidents, view }: { incidents: Incident[]; view: View }) {
   const incident = openedIn(view, incidents);
@@ -117,10 +78,7 @@ export function OpenIncident({ incidents, view }: { incidents: Incident[]; view:
 /** The details of an incident. Those of an error are its group in the time of the incident. */
 function Details({ incident, view }: { incident: Incident; view: View }) {
   const pageStart = useMemo(() => rangeOf(view).start, [view.since, view.start, view.end]);
-  // What fails from its first call on has no errors before. Its span counts where it starts, which may be much earlier.
-  const start = Math.min(Math.floor(incident.startUnixMs / 1000), incident.kind === 'failing' ? pageStart : Infinity);
-  // A range includes its last second.
-  const range = { start, end: Math.max(start + 1, Math.ceil(incident.endUnixMs / 1000) - 1) };
+  const range = rangeOfIncident(incident, pageStart);
   const { cause, example } = incident;
   const during = { start: String(range.start), end: String(range.end) };
   return (
@@ -147,7 +105,7 @@ function Details({ incident, view }: { incident: Incident; view: View }) {
         )}
         <a href={changesLink(incident, view)}>What changed</a>
         {' · '}
-        <a href={addressOf({ incident: incident.id })}>Link to this incident</a>
+        <a href={addressOf({ incident: incident.id })}>Its chart and traces</a>
       </p>
     </section>
   );

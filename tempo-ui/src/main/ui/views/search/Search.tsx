@@ -19,16 +19,12 @@ import { useSearch } from './useSearch';
 
 const NoResults = later(() => import('./NoResults').then((view) => view.NoResults));
 const QueryChart = later(() => import('./QueryChart').then((view) => view.QueryChart));
-const LinkedIncident = later(() => import('./IncidentList').then((view) => view.LinkedIncident));
 
 const LIMIT = 50;
 
 export function Search() {
   const view = useView();
-  return view.incident ? <LinkedIncident view={view} /> : <SearchPage view={view} />;
-}
 
-function SearchPage({ view }: { view: View }) {
   const query = view.q ?? '';
   const limit = Number(view.limit) || LIMIT;
   const [runs, setRuns] = useState(0);

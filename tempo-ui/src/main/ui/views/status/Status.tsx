@@ -7,6 +7,7 @@ import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { change, useView } from '../../state/url';
 import { pause } from '../../state/clock';
+import { Alerts, type AlertStatus } from './Alerts';
 import { Arrivals, Disks, type Ingest } from './Arrivals';
 
 type Part = [name: string, state: string, reason: string];
@@ -19,6 +20,8 @@ interface Report {
   parts?: Part[];
   /** Absent without `peers.enabled`. */
   peers?: Peers;
+  /** Absent without `alertmanager.url`. */
+  alerts?: AlertStatus;
   /** Absent in a process without a distributor; an error if it cannot be read. */
   ingest?: Ingest | Error;
   disks: ServerSettings['disks'];
@@ -60,7 +63,10 @@ async function report(): Promise<Report> {
   const ingest = await askStatus<Ingest>('ingest').catch((failure: ApiError) =>
     failure.status === 404 ? undefined : failure,
   );
-  return { ...known, parts, peers, ingest };
+  const alerts = parts.some(([name]) => name === 'incident-alerts')
+    ? await askStatus<AlertStatus>('alerts')
+    : undefined;
+  return { ...known, parts, peers, alerts, ingest };
 }
 
 function unlessForbidden(failure: unknown): undefined {
@@ -127,6 +133,7 @@ export function Status() {
           <Health report={state} />
           <p>{`Version ${state.version}`}</p>
           {state.peers && <Instances peers={state.peers} />}
+          {state.alerts && <Alerts alerts={state.alerts} />}
           {state.disks && <Disks disks={state.disks} />}
           {state.parts ? (
             <Components parts={state.parts} />

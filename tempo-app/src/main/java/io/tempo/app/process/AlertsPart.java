@@ -3,6 +3,7 @@ package io.tempo.app.process;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.schema.HostName;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.StatusPage;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.querier.diagnosis.alert.IncidentAlerts;
 import io.tempo.querier.diagnosis.alert.IncidentLinks;
@@ -18,6 +19,8 @@ final class AlertsPart {
 
     /** Tests set this system property, since they cannot wait for minutes. */
     private static final String INTERVAL_MILLIS = "tempo.alertmanager.intervalMillis";
+
+    private static final String NAME = "incident-alerts";
 
     private AlertsPart() {}
 
@@ -44,8 +47,9 @@ final class AlertsPart {
                                 () -> links(shell)),
                         shell.clock(),
                         shell.metrics());
-        shell.intake("incident-alerts", alerts)
-                .start(Duration.ofMillis(Long.getLong(INTERVAL_MILLIS, 60_000)));
+        shell.page(new StatusPage("/status/alerts", "Alerts", alerts::status));
+        shell.showProblem(NAME, alerts::problem);
+        shell.intake(NAME, alerts).start(Duration.ofMillis(Long.getLong(INTERVAL_MILLIS, 60_000)));
     }
 
     private static Set<TenantId> tenants(Shell shell, BlockList blocks) {

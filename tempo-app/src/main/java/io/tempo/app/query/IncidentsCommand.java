@@ -53,13 +53,15 @@ final class IncidentsCommand extends SelectionCommand {
     private static List<String> details(JsonNode incident, Terminal terminal) {
         List<String> lines = new ArrayList<>();
         lines.add(
-                "from %s, %s; id %s"
+                "from %s, %s; %sid %s"
                         .formatted(
                                 time(incident.path("startUnixMs"), terminal),
                                 incident.path("ongoing").asBoolean()
                                         ? "ongoing"
                                         : "until " + time(incident.path("endUnixMs"), terminal),
-                                incident.path("id").asText()));
+                                // Older servers send no severity.
+ incident.has("severity") ? incident.path("severity").asText() + "; " : "",
+ incident.path("id").asText()));
         JsonNode cause = incident.path("cause");
         if (cause.isObject()) {
             String error =

@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpHeadersBuilder;
 
 import io.tempo.core.client.ReceiverUrl;
+import io.tempo.core.client.RequestAuthenticator;
 import io.tempo.core.config.RemoteWriteConfig;
 
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;

@@ -8,6 +8,8 @@ import com.linecorp.armeria.common.HttpStatus;
 
 import io.tempo.core.client.HttpPoster;
 import io.tempo.core.client.ReceiverUrl;
+import io.tempo.core.client.RequestAuthenticator;
+import io.tempo.core.client.RequestAuthenticators;
 import io.tempo.core.config.RemoteWriteConfig;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.model.TenantId;
@@ -112,12 +114,20 @@ final class WriteEndpoint implements AutoCloseable {
                 config,
                 config.name().isEmpty() ? String.valueOf(position) : config.name(),
                 url,
-                RequestAuthenticators.of(key, config, url.user()),
+                RequestAuthenticators.of(
+                        key, config, url.user(), config.remoteTimeout(), signer(key, config)),
                 relabelling(key, config),
                 addTenant,
                 tenantHeaders,
                 new HttpPoster(
                         key, url, config.tlsConfig(), config.proxy(), config.remoteTimeout()));
+    }
+
+    private static Optional<RequestAuthenticator> signer(String key, RemoteWriteConfig config)
+            throws IOException {
+        return config.sigv4().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new SigV4Signer(key + ".sigv4", config.sigv4().get()));
     }
 
     private static List<RelabelRule> relabelling(String key, RemoteWriteConfig config)

@@ -58,9 +58,13 @@ class IncidentsTest {
         browser.see(".open-incident .stack", "HttpTimeoutException");
         browser.see(".open-incident .impact", "POST /checkout");
         browser.checkAccessibility();
-        browser.click(".open-incident a", "Link to this incident");
-        browser.see(".incident[aria-expanded=true]", "bank.example");
-        browser.click(".open-incident a", "What changed");
+        browser.click(".open-incident a", "Its chart and traces");
+        browser.see(".incident-page h2", "critical Calls to bank.example");
+        browser.see(".incident-page .chart", "Error rate");
+        browser.see(".incident-page .stack", "HttpTimeoutException");
+        browser.see(".own-traces .found .cause", "The bank did not answer");
+        browser.checkAccessibility();
+        browser.click(".incident-page header a", "What changed");
         browser.see(".selection option:checked", "ended");
         browser.see(FIRST_FINDING, "bank.example");
         browser.see(FIRST_FINDING + " q", "The bank did not answer");
@@ -83,6 +87,17 @@ class IncidentsTest {
         browser.click(".incident", "quota exceeded");
         browser.see(".open-incident .impact", "1 request");
         browser.see(".durations .grid text", "10 min");
+    }
+
+    @Test
+    void theTabLeadsToASlowdownWithItsChartAndTraces(Browser browser) {
+        browser.open(lastHour);
+        browser.click("nav a", "Incidents");
+        browser.see(".all-incidents .incident.critical", "bank.example");
+        browser.checkAccessibility();
+        browser.click(".all-incidents .incident.warning", "more often");
+        browser.see(".incident-page .chart", "Calls per request");
+        browser.see(".own-traces .found", "cart");
     }
 
     @Test

@@ -3,17 +3,48 @@ package io.tempo.core.config;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.config.schema.Section;
 
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
  * Block {@code alertmanager}: where incidents are sent.
  *
- * @param url what precedes {@code /api/v2/alerts}; may contain a user and password
+ * @param url for each instance, what precedes {@code /api/v2/alerts}; may contain a user and
+ *     password
+ * @param minSeverity {@code minor}, {@code warning} or {@code critical}
+ * @param externalLabels added to each alert that has no label of that name
+ * @param timeout of a request
  */
-public record AlertmanagerConfig(Secret url, Optional<RemoteWriteConfig.Tls> tlsConfig) {
+public record AlertmanagerConfig(
+        List<Secret> url,
+        String minSeverity,
+        Map<String, String> externalLabels,
+        Duration timeout,
+        Map<String, Secret> headers,
+        Optional<RemoteWriteConfig.BasicAuth> basicAuth,
+        Secret bearerToken,
+        String bearerTokenFile,
+        Optional<RemoteWriteConfig.Authorization> authorization,
+        @Key("oauth2") Optional<RemoteWriteConfig.OAuth2> oauth2,
+        @Inline RemoteWriteConfig.Proxy proxy,
+        Optional<RemoteWriteConfig.Tls> tlsConfig)
+        implements HttpClientSettings {
 
     static AlertmanagerConfig of(Section s) {
         return new AlertmanagerConfig(
-                s.secret("url"), s.optional("tls_config").map(RemoteWriteConfig.Tls::of));
+                s.texts("url").stream().map(Secret::new).toList(),
+                s.text("min_severity"),
+                s.textMap("external_labels"),
+                s.duration("timeout"),
+                s.secretMap("headers"),
+                s.optional("basic_auth").map(RemoteWriteConfig.BasicAuth::of),
+                s.secret("bearer_token"),
+                s.text("bearer_token_file"),
+                s.optional("authorization").map(RemoteWriteConfig.Authorization::of),
+                s.optional("oauth2").map(RemoteWriteConfig.OAuth2::of),
+                RemoteWriteConfig.Proxy.of(s),
+                s.optional("tls_config").map(RemoteWriteConfig.Tls::of));
     }
 }

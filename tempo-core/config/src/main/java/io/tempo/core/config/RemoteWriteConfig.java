@@ -26,7 +26,8 @@ public record RemoteWriteConfig(
         @Key("oauth2") Optional<OAuth2> oauth2, @Key("sigv4") Optional<SigV4> sigv4, @Inline Proxy proxy, Optional<Tls> tlsConfig, Queue queueConfig,
         List<Relabel> writeRelabelConfigs,
         String protobufMessage,
-        boolean followRedirects) {
+        boolean followRedirects)
+        implements HttpClientSettings {
 
     static RemoteWriteConfig of(Section s) {
         return new RemoteWriteConfig(

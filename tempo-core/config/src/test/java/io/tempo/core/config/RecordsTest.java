@@ -66,7 +66,7 @@ class RecordsTest {
             case STRING, SECRET, SCALAR, ANY, NAMED -> "v" + n;
             case DURATION, PROMDURATION -> Duration.ofSeconds(n);
             case TIME -> Instant.ofEpochSecond(n);
-            case CSV, HOSTS, STRINGS, REGEXES -> List.of("v" + n);
+            case CSV, HOSTS, URLS, STRINGS, REGEXES -> List.of("v" + n);
             case INTS -> List.of((long) n);
             case FLOATS -> List.of(n / 2.0);
             case STRMAP, SECRETMAP -> Map.of("k", "v" + n);

@@ -1,10 +1,8 @@
 package io.tempo.querier.diagnosis.alert;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.Ascii;
 import com.google.common.base.Throwables;
-import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpHeaders;
 import com.linecorp.armeria.common.HttpHeadersBuilder;
 import com.linecorp.armeria.common.HttpStatus;
@@ -12,41 +10,68 @@ import com.linecorp.armeria.common.MediaType;
 
 import io.tempo.core.client.HttpPoster;
 import io.tempo.core.client.ReceiverUrl;
+import io.tempo.core.client.RequestAuthenticator;
+import io.tempo.core.client.RequestAuthenticators;
 import io.tempo.core.config.AlertmanagerConfig;
-import io.tempo.core.config.RemoteWriteConfig;
 import io.tempo.core.config.schema.Secret;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.Base64;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 
-/** A client of Alertmanager's API v2. Thread-safe. */
+/** A client of one Alertmanager instance. Thread-safe. */
 final class Alertmanager implements AutoCloseable {
 
     private static final String KEY = "alertmanager";
     private static final String EXAMPLE = "http://alertmanager:9093";
     private static final String ROUTE = "/api/v2/alerts";
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_REASON = 300;
+
+    private static final Set<String> RESERVED_HEADERS =
+            Set.of(
+                    "connection",
+                    "content-encoding",
+                    "content-length",
+                    "content-type",
+                    "host",
+                    "transfer-encoding");
 
     private final ReceiverUrl url;
     private final HttpHeaders headers;
+    private final RequestAuthenticator authenticator;
     private final HttpPoster poster;
 
+    private Alertmanager(ReceiverUrl url, AlertmanagerConfig config) throws IOException {
+        this.url = url;
+        headers = headersOf(config);
+        authenticator =
+                RequestAuthenticators.of(
+                        KEY, config, url.user(), config.timeout(), Optional.empty());
+        poster = new HttpPoster(KEY, url, config.tlsConfig(), config.proxy(), config.timeout());
+    }
+
     /**
-     * Creates a client, without connecting yet.
+     * Creates a client for each address, without connecting yet.
      *
      * @throws IOException if the configuration is invalid; the message names the key
      */
-    Alertmanager(AlertmanagerConfig config) throws IOException {
-        url = route(config.url().value());
-        HttpHeadersBuilder all = HttpHeaders.builder().contentType(MediaType.JSON);
-        url.user().ifPresent(user -> all.set(HttpHeaderNames.AUTHORIZATION, basic(user)));
-        headers = all.build();
-        RemoteWriteConfig.Proxy direct = new RemoteWriteConfig.Proxy(new Secret(""), "", false);
-        poster = new HttpPoster(KEY, url, config.tlsConfig(), direct, TIMEOUT);
+    static List<Alertmanager> allOf(AlertmanagerConfig config) throws IOException {
+        if (config.url().isEmpty()) {
+            throw new IOException(KEY + ".url: expected a URL such as " + EXAMPLE + ", found none");
+        }
+        List<Alertmanager> all = new ArrayList<>();
+        try {
+            for (Secret address : config.url()) {
+                all.add(new Alertmanager(route(address.value()), config));
+            }
+        } catch (IOException e) {
+            all.forEach(Alertmanager::close);
+            throw e;
+        }
+        return all;
     }
 
     private static ReceiverUrl route(String address) throws IOException {
@@ -64,25 +89,46 @@ final class Alertmanager implements AutoCloseable {
         return new ReceiverUrl(base.isTls(), base.host(), base.port(), prefix + ROUTE, base.user());
     }
 
-    private static String basic(String userAndPassword) {
-        return "Basic "
-                + Base64.getEncoder()
-                        .encodeToString(userAndPassword.getBytes(StandardCharsets.UTF_8));
+    private static HttpHeaders headersOf(AlertmanagerConfig config) throws IOException {
+        HttpHeadersBuilder all = HttpHeaders.builder().contentType(MediaType.JSON);
+        for (var header : config.headers().entrySet()) {
+            String name = header.getKey();
+            if (RESERVED_HEADERS.contains(name.toLowerCase(Locale.ROOT))) {
+                throw new IOException(
+                        KEY + ".headers: " + name + " belongs to the protocol and cannot be set");
+            }
+            try {
+                all.set(name, header.getValue().value());
+            } catch (IllegalArgumentException _) {
+                // The exception's message would show the value, which may be a secret.
+                throw new IOException(
+                        KEY
+                                + ".headers: expected an HTTP header's name and value, found others"
+                                + " in "
+                                + name);
+            }
+        }
+        return all.build();
+    }
+
+    /** Returns the address, without a user and password. */
+    String url() {
+        return url.toString();
     }
 
     /**
-     * Posts alerts, without retrying.
+     * Posts a JSON array of alerts, without retrying.
      *
      * @throws IOException if Alertmanager did not accept them
      */
-    void post(List<Alert> alerts, Optional<IncidentLinks> links) throws IOException {
-        ArrayNode body = JsonNodeFactory.instance.arrayNode();
-        alerts.forEach(alert -> write(alert, links, body.addObject()));
-        HttpStatus status;
+    void post(byte[] body) throws IOException {
+        AggregatedHttpResponse response;
         try {
-            status =
-                    poster.post(url, headers, body.toString().getBytes(StandardCharsets.UTF_8))
-                            .status();
+            response = attempt(body);
+            if (response.status().equals(HttpStatus.UNAUTHORIZED) && authenticator.renew()) {
+                response = attempt(body);
+            }
+
         } catch (IOException | RuntimeException e) {
             Throwable cause = Throwables.getRootCause(e);
             String reason =
@@ -93,35 +139,28 @@ final class Alertmanager implements AutoCloseable {
             // failure would look like a new one.
             throw new IOException(url + ": " + reason.replaceAll("\\[id: 0x[^]]*] ?", ""), e);
         }
-        if (!status.isSuccess()) {
-            throw new IOException(url + " answered " + status);
+        if (!response.status().isSuccess()) {
+            String reason = response.contentUtf8().replaceAll("[\\p{Cntrl}\\s]+", " ").strip();
+            throw new IOException(
+                    url
+                            + " answered "
+                            + response.status()
+                            + (reason.isEmpty()
+                                    ? ""
+                                    : ": " + Ascii.truncate(reason, MAX_REASON, "…")));
         }
     }
 
-    private static void write(Alert alert, Optional<IncidentLinks> links, ObjectNode json) {
-        Alert.Labels labels = alert.labels();
-        // Alertmanager drops a label whose value is empty.
-        json.putObject("labels")
-                .put("alertname", "TempoIncident")
-                .put("tenant", labels.tenant().value())
-                .put("service", labels.service())
-                .put("kind", labels.kind().word())
-                .put("cause", labels.cause());
-        ObjectNode annotations =
-                json.putObject("annotations")
-                        .put("summary", alert.latest().title())
-                        .put("description", alert.latest().text());
-        json.put("startsAt", alert.startsAt().toString()).put("endsAt", alert.endsAt().toString());
-        if (links.isPresent()) {
-            String link = links.get().to(labels.tenant(), alert.latest().id());
-            annotations.put("link", link);
-            json.put("generatorURL", link);
-        }
+    private AggregatedHttpResponse attempt(byte[] body) throws IOException {
+        HttpHeadersBuilder all = HttpHeaders.builder();
+        authenticator.authenticate(url, all, body);
+        return poster.post(url, all.set(headers).build(), body);
     }
 
     /** Aborts a request in flight. */
     @Override
     public void close() {
         poster.close();
+        authenticator.close();
     }
 }

@@ -1,12 +1,15 @@
 package io.tempo.querier.diagnosis.alert;
 
-import com.google.common.collect.Lists;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.AlertmanagerConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.tasks.PeriodicTask;
+import io.tempo.querier.diagnosis.incident.Severity;
 import io.tempo.querier.frontend.QueryFrontend;
 
 import java.io.IOException;
@@ -16,37 +19,48 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * Polls for the incidents of all tenants, and sends them to an Alertmanager as alerts. Polling and
- * sending each have their own thread, so that neither waits for the other. Thread-safe.
+ * Polls for the incidents of all tenants, and sends them to each Alertmanager as alerts. Polling
+ * and sending have their own threads, so that neither waits for the other. Thread-safe.
  */
 public final class IncidentAlerts implements AutoCloseable {
 
-    /** The most alerts in one request. Prometheus uses the same batch size. */
-    private static final int ALERTS_PER_REQUEST = 64;
+    /**
+     * A search mostly waits for the object store, and a slow tenant must not hold up the others.
+     */
+    private static final int CONCURRENT_SEARCHES = 4;
 
-    private final Alertmanager alertmanager;
-    private final IncidentSearch search;
-    private final Source source;
+    private final Search search;
+    private final Supplier<Set<TenantId>> tenants;
+    private final Severity minSeverity;
     private final Clock clock;
-    private final Counter successes;
-    private final Counter failures;
     private final PeriodicTask polling;
-    private final PeriodicTask sending;
+    private final List<Delivery> deliveries;
     private final Map<TenantId, TenantAlerts> alerts = new ConcurrentHashMap<>();
 
-    /**
-     * How long it last took to search all tenants for incidents. Only the polling thread uses this
-     * field.
-     */
-    private Duration lastRound = Duration.ZERO;
+    /** Null until the first round has ended. */
+    private volatile Round lastRound;
+
+    private record Round(Instant start, Duration length, int tenants) {}
+
+    /** Searches a tenant's faults up to the present. Blocks, and fails as any query does. */
+    @FunctionalInterface
+    interface Search {
+        Poll poll(TenantId tenant, Instant now, Severity minSeverity) throws InterruptedException;
+    }
 
     /**
      * Where incidents are found. The suppliers are called from background threads, and must not
@@ -70,18 +84,32 @@ public final class IncidentAlerts implements AutoCloseable {
     public IncidentAlerts(
             AlertmanagerConfig config, Source source, Clock clock, MeterRegistry metrics)
             throws IOException {
-        alertmanager = new Alertmanager(config);
-        search = new IncidentSearch(source.frontend(), source.endCutoff());
-        this.source = source;
+        this(
+                config,
+                new IncidentSearch(source.frontend(), source.endCutoff()),
+                source.tenants(),
+                source.links(),
+                clock,
+                metrics);
+    }
+
+    IncidentAlerts(
+            AlertmanagerConfig config,
+            Search search,
+            Supplier<Set<TenantId>> tenants,
+            Supplier<Optional<IncidentLinks>> links,
+            Clock clock,
+            MeterRegistry metrics)
+            throws IOException {
+        this.search = search;
+        this.tenants = tenants;
         this.clock = clock;
-        successes = requests("success", metrics);
-        failures = requests("failure", metrics);
-        sending =
-                new PeriodicTask(
-                        "incident-alerts",
-                        "cannot send alerts to Alertmanager, will retry",
-                        metrics,
-                        this::send);
+        minSeverity = Severity.valueOf(config.minSeverity().toUpperCase(Locale.ROOT));
+        AlertJson json = new AlertJson(config.externalLabels(), links);
+        deliveries =
+                Alertmanager.allOf(config).stream()
+                        .map(one -> new Delivery(one, alerts.values(), json, clock, metrics))
+                        .toList();
         polling =
                 new PeriodicTask(
                         "incident-search",
@@ -90,20 +118,14 @@ public final class IncidentAlerts implements AutoCloseable {
                         this::pollAll);
     }
 
-    private static Counter requests(String result, MeterRegistry metrics) {
-        return Counter.builder("tempo_alertmanager_requests_total")
-                .description("Requests that sent incidents to Alertmanager")
-                .tag("result", result)
-                .register(metrics);
-    }
-
     /**
-     * Validates the address and the files of a configuration, without connecting.
+     * Validates the addresses, labels and files of a configuration, without connecting.
      *
      * @throws IOException if the configuration is invalid; the message names the key
      */
     public static void check(AlertmanagerConfig config) throws IOException {
-        new Alertmanager(config).close();
+        var _ = new AlertJson(config.externalLabels(), Optional::empty);
+        Alertmanager.allOf(config).forEach(Alertmanager::close);
     }
 
     /** Starts polling once in each interval. The first poll happens after one interval. */
@@ -113,79 +135,100 @@ public final class IncidentAlerts implements AutoCloseable {
         Duration pause = interval.dividedBy(6);
         polling.start(
                 () -> {
-                    Duration rest = interval.minus(lastRound);
+                    Duration rest = lastRound == null ? interval : interval.minus(lastRound.length);
                     return rest.compareTo(pause) > 0 ? rest : pause;
                 });
-        // The poll of a tenant that has alerts wakes the sender. The sender's own interval renews
-        // the alerts when polls are slow or fail.
-        sending.start(interval.plus(pause));
+        // Each round wakes the deliveries. Their own interval renews the alerts when it is slow.
+        deliveries.forEach(one -> one.task().start(interval.plus(pause)));
+    }
+
+    /** Polls and sends once in the calling thread, for a sender that has not been started. */
+    void runOnce() {
+        polling.runOnce();
+        deliveries.forEach(one -> one.task().runOnce());
     }
 
     private void pollAll() throws IOException {
+        Instant start = clock.instant();
         long began = System.nanoTime();
-        Set<TenantId> current = source.tenants().get();
+        Set<TenantId> current = tenants.get();
         alerts.entrySet()
                 .removeIf(one -> one.getValue().isEmpty() && !current.contains(one.getKey()));
-        // Poll in a fixed order, so that a lasting problem always gives the same message and is
+        // Keep a fixed order, so that a lasting problem always gives the same message and is
         // logged only once.
-        Set<TenantId> tenants = new TreeSet<>(Comparator.comparing(TenantId::value));
-        tenants.addAll(current);
-        tenants.addAll(alerts.keySet());
-        Optional<String> firstProblem = Optional.empty();
-        for (TenantId tenant : tenants) {
-            Optional<String> problem = pollTenant(tenant);
-            if (firstProblem.isEmpty()) {
-                firstProblem = problem.map(text -> "tenant " + tenant.value() + ": " + text);
-            }
-        }
-        lastRound = Duration.ofNanos(System.nanoTime() - began);
-        if (firstProblem.isPresent()) {
-            throw new IOException(firstProblem.get());
-        }
-    }
-
-    /** Polls one tenant. Returns the reason if the poll failed or was incomplete. */
-    private Optional<String> pollTenant(TenantId tenant) throws InterruptedIOException {
-        Instant now = clock.instant();
-        boolean isFirst = !alerts.containsKey(tenant);
-        TenantAlerts own = alerts.computeIfAbsent(tenant, TenantAlerts::new);
-        // The first poll looks far back, since after a restart it must find the old incidents whose
-        // alerts were firing.
-        Instant from = isFirst ? now.minus(TenantAlerts.LONGEST_RANGE) : own.rangeStart(now);
-        try {
-            Poll poll = search.poll(tenant, from, now);
-            own.update(poll, clock.instant());
-            // Send this tenant's alerts now, without waiting for the polls of other tenants.
-            if (!own.isEmpty()) {
-                sending.wake();
-            }
-            return poll.missing().stream().findFirst().map(what -> "could not read " + what);
+        Set<TenantId> all = new TreeSet<>(Comparator.comparing(TenantId::value));
+        all.addAll(current);
+        all.addAll(alerts.keySet());
+        List<Future<Optional<String>>> polls;
+        try (ExecutorService threads =
+                Executors.newFixedThreadPool(
+                        CONCURRENT_SEARCHES,
+                        Thread.ofVirtual().name("incident-search-", 0).factory())) {
+            polls =
+                    threads.invokeAll(
+                            all.stream()
+                                    .<Callable<Optional<String>>>map(tenant -> () -> poll(tenant))
+                                    .toList());
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
-        } catch (RuntimeException e) {
-            return Optional.of(e.toString());
+        }
+        lastRound = new Round(start, Duration.ofNanos(System.nanoTime() - began), all.size());
+        wakeDeliveries();
+        int next = 0;
+        for (TenantId tenant : all) {
+            Future<Optional<String>> poll = polls.get(next++);
+            Optional<String> problem =
+                    poll.state() == Future.State.SUCCESS
+                            ? poll.resultNow()
+                            : Optional.of(poll.exceptionNow().toString());
+            if (problem.isPresent()) {
+                throw new IOException("tenant " + tenant.value() + ": " + problem.get());
+            }
         }
     }
 
-    private void send() throws IOException {
-        Instant now = clock.instant();
-        List<Alert> due = alerts.values().stream().flatMap(own -> own.due(now).stream()).toList();
-        for (List<Alert> batch : Lists.partition(due, ALERTS_PER_REQUEST)) {
-            try {
-                alertmanager.post(batch, source.links().get());
-            } catch (IOException e) {
-                failures.increment();
-                throw e;
-            }
-            successes.increment();
-            for (Alert alert : batch) {
-                TenantAlerts own = alerts.get(alert.labels().tenant());
-                if (own != null) {
-                    own.accepted(alert);
-                }
-            }
+    /** Polls one tenant. Returns the reason if the poll was incomplete. */
+    private Optional<String> poll(TenantId tenant) throws InterruptedException {
+        TenantAlerts own =
+                alerts.computeIfAbsent(tenant, _ -> new TenantAlerts(tenant, minSeverity));
+        Poll poll = search.poll(tenant, clock.instant(), minSeverity);
+        // Send a new alert now, without waiting for the polls of other tenants.
+        if (own.update(poll, clock.instant())) {
+            wakeDeliveries();
         }
+        return poll.missing().stream().findFirst().map(what -> "could not read " + what);
+    }
+
+    private void wakeDeliveries() {
+        deliveries.forEach(one -> one.task().wake());
+    }
+
+    /** Returns why alerts are not delivered or may be missing; empty if all is well. */
+    public Optional<String> problem() {
+        return Stream.concat(deliveries.stream().map(Delivery::task), Stream.of(polling))
+                .flatMap(task -> task.problem().stream())
+                .findFirst();
+    }
+
+    /** Returns the content of {@code /status/alerts}. Times are in RFC 3339, and "" for never. */
+    public JsonNode status() {
+        Instant now = clock.instant();
+        Round round = lastRound;
+        ObjectNode status =
+                JsonNodeFactory.instance
+                        .objectNode()
+                        .put("minSeverity", minSeverity.word())
+                        .put(
+                                "firing",
+                                alerts.values().stream().mapToLong(one -> one.firing(now)).sum())
+                        .put("lastSearch", round == null ? "" : round.start.toString())
+                        .put("searchMs", round == null ? 0 : round.length.toMillis())
+                        .put("tenants", round == null ? 0 : round.tenants)
+                        .put("searchProblem", polling.problem().orElse(""));
+        ArrayNode alertmanagers = status.putArray("alertmanagers");
+        deliveries.forEach(one -> one.writeStatus(alertmanagers.addObject()));
+        return status;
     }
 
     /**
@@ -195,7 +238,6 @@ public final class IncidentAlerts implements AutoCloseable {
     @Override
     public void close() {
         polling.close();
-        sending.close();
-        alertmanager.close();
+        deliveries.forEach(Delivery::close);
     }
 }

@@ -2,9 +2,8 @@ package io.tempo.querier.diagnosis.alert;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.diagnosis.Selection;
-import io.tempo.querier.diagnosis.incident.IncidentId;
-import io.tempo.querier.diagnosis.incident.IncidentReport;
 import io.tempo.querier.diagnosis.incident.Incidents;
+import io.tempo.querier.diagnosis.incident.Severity;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.diagnosis.requests.SettledReport;
 import io.tempo.querier.frontend.Caller;
@@ -16,19 +15,15 @@ import io.tempo.querier.frontend.QueryFrontend;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Asks a query-frontend for the incidents of a tenant, in the same way as the web UI's start page.
  * Thread-safe.
  */
-final class IncidentSearch {
+final class IncidentSearch implements IncidentAlerts.Search {
 
-    /**
-     * The time-out of one search. Tenants are searched in turn, so one must not hold up the others
-     * for long.
-     */
+    /** The time-out of one search, so that a tenant does not hold up a round for long. */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final QueryFrontend frontend;
@@ -39,11 +34,9 @@ final class IncidentSearch {
         this.endCutoff = endCutoff;
     }
 
-    /**
-     * Searches from {@code from} up to the present. Blocks, and fails in the same ways as any
-     * query.
-     */
-    Poll poll(TenantId tenant, Instant from, Instant now) throws InterruptedException {
+    @Override
+    public Poll poll(TenantId tenant, Instant now, Severity minSeverity)
+            throws InterruptedException {
         CompletableFuture<Void> answered = new CompletableFuture<>();
         Caller caller = new Caller(List.of(tenant), () -> false, answered);
         try {
@@ -53,36 +46,21 @@ final class IncidentSearch {
                             poll(
                                     new DiagnosisSession(
                                             queries, now, DiagnosisSession.Limits.DEFAULT, false),
-                                    from));
+                                    endCutoff,
+                                    minSeverity));
         } finally {
             // Completing this future releases the memory that was reserved for the query.
             answered.complete(null);
         }
     }
 
-    private Poll poll(DiagnosisSession session, Instant from) throws InterruptedException {
+    static Poll poll(DiagnosisSession session, Duration endCutoff, Severity minSeverity)
+            throws InterruptedException {
         long end =
                 Math.min(
                         SettledReport.of(session).endUnixMs() / 1000,
                         session.now().minus(endCutoff).getEpochSecond());
-        long start = Math.min(from.getEpochSecond(), end - 1);
-        IncidentReport report = Incidents.find(session, Selection.of("", start, end), Set.of());
-        return new Poll(
-                Instant.ofEpochSecond(start),
-                report.incidents().stream().map(IncidentSearch::observation).toList(),
-                session.unreadable());
-    }
-
-    private static Poll.Observation observation(IncidentReport.Incident incident) {
-        return new Poll.Observation(
-                incident.id(),
-                IncidentId.parse(incident.id()).orElseThrow().cause(),
-                incident.kind(),
-                incident.service(),
-                incident.description().title(),
-                incident.description().text(),
-                Instant.ofEpochMilli(incident.time().startUnixMs()),
-                Instant.ofEpochMilli(incident.time().endUnixMs()),
-                incident.time().ongoing());
+        Selection range = Selection.of("", end - TenantAlerts.RANGE.toSeconds(), end);
+        return new Poll(Incidents.states(session, range, minSeverity), session.unreadable());
     }
 }

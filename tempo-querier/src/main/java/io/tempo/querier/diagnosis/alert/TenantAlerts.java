@@ -3,217 +3,194 @@ package io.tempo.querier.diagnosis.alert;
 import com.google.common.collect.Comparators;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.querier.diagnosis.alert.Poll.Observation;
+import io.tempo.querier.diagnosis.incident.FaultState;
+import io.tempo.querier.diagnosis.incident.FaultState.Phase;
+import io.tempo.querier.diagnosis.incident.IncidentKind;
+import io.tempo.querier.diagnosis.incident.Incidents;
+import io.tempo.querier.diagnosis.incident.Severity;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
- * Tracks the alerts of one tenant, and decides which of them fire, end, or are left to expire.
- * Thread-safe.
+ * Turns the faults of one tenant into alerts. One search is enough to rebuild them after a restart.
+ * What is remembered only bridges failed searches, and keeps an alert's labels when its culprit
+ * moves. Thread-safe.
  */
 final class TenantAlerts {
 
     /**
-     * The longest time range that is searched for incidents. A longer range is counted in longer
-     * time steps, and so would give different incidents.
+     * An alert outlasts its fault by this long, like Prometheus' {@code keep_firing_for}. That is
+     * the longest gap before a recurrence, and the time to detect one.
      */
-    static final Duration LONGEST_RANGE = Duration.ofHours(6);
+    static final Duration HOLD = Incidents.RECURRENCE.plusMinutes(2);
 
-    /**
-     * The shortest time range that is searched for incidents. It can be short, since a search also
-     * finds ongoing incidents that began before its range.
-     */
-    static final Duration SHORTEST_RANGE = Duration.ofMinutes(5);
+    /** Alertmanager's manual asks clients to repeat a resolved alert for this long. */
+    static final Duration END_REPEATED = Duration.ofMinutes(5);
 
-    /**
-     * How long a sent alert stays active unless it is renewed. This is long enough to survive a few
-     * lost requests, or a restart of the sender.
-     */
-    static final Duration LIFETIME = Duration.ofMinutes(5);
+    /** The time range of a search. It has every fault whose alert must still be sent. */
+    static final Duration RANGE = HOLD.plus(END_REPEATED).plusMinutes(3);
 
-    /**
-     * How long an alert is still renewed while the searches for incidents fail. Without renewal it
-     * would expire, and Alertmanager would report the incident as resolved.
-     */
+    /** How long an alert stays active unless it is renewed, such as while the sender restarts. */
+    static final Duration LIFETIME = Duration.ofMinutes(15);
+
+    /** How long an alert is still renewed while searches fail. */
     static final Duration RENEWED_UNSEEN = Duration.ofHours(1);
 
-    /**
-     * An alert is sent only until this long after a search last found its incident, and then not
-     * until {@link #RENEWED_AFTER}. Another server may have resolved it meanwhile, and sending it
-     * would make it fire again.
-     */
-    private static final Duration FRESH_FOR = Duration.ofSeconds(45);
-
-    /**
-     * An alert whose incident no search has found for this long is sent again, to renew it. The
-     * pause since {@link #FRESH_FOR} is too short for the alert to expire.
-     */
-    private static final Duration RENEWED_AFTER = Duration.ofSeconds(150);
-
-    /**
-     * How long the message that resolves an alert is kept for retries while Alertmanager is
-     * unreachable.
-     */
+    /** How long a resolved alert is kept for an Alertmanager that is unreachable. */
     static final Duration END_KEPT = Duration.ofHours(6);
 
+    /** Of the faults with the same labels, an alert shows the greatest. */
+    private static final Comparator<FaultState> MOST_CURRENT =
+            Comparator.comparing(FaultState::phase, Comparator.reverseOrder())
+                    .thenComparing(FaultState::end)
+                    .thenComparing(FaultState::id);
+
     private final TenantId tenant;
-
-    /** The firing alerts, by the cause in their incident's id. */
-    private final Map<String, Firing> firing = new LinkedHashMap<>();
-
-    /** The resolved alerts that Alertmanager has not accepted yet. */
-    private final Map<Alert.Labels, Alert> ends = new LinkedHashMap<>();
+    private final Severity minSeverity;
+    private final Map<Alert.Labels, Tracked> alerts = new LinkedHashMap<>();
+    private boolean hasPolled;
 
     /**
-     * An alert whose incident has not been seen to end.
+     * An alert that fires, or was resolved in the last hours.
      *
-     * @param since a search must begin by this time, so that it still sees the healthy time before
-     *     the incident
-     * @param seen when a poll last found the incident ongoing
-     * @param lost whether a complete poll found neither the ongoing incident nor its end
-     * @param delivered whether Alertmanager has accepted the alert since {@code seen}
+     * @param seen when a search last found the fault
+     * @param until when the alert ends unless a search finds otherwise
      */
-    private record Firing(
-            Alert.Labels labels,
-            Observation latest,
-            Instant since,
-            Instant seen,
-            boolean lost,
-            boolean delivered) {
+    private record Tracked(FaultState fault, Instant startsAt, Instant seen, Instant until) {}
 
-        Firing asLost() {
-            return new Firing(labels, latest, since, seen, true, delivered);
-        }
-
-        Firing asDelivered() {
-            return new Firing(labels, latest, since, seen, lost, true);
-        }
-
-        boolean isDue(Instant now) {
-            boolean isNews = !delivered && now.isBefore(seen.plus(FRESH_FOR));
-            return !lost && (isNews || now.isAfter(seen.plus(RENEWED_AFTER)));
-        }
-
-        boolean isForgotten(Instant now) {
-            return now.isAfter(seen.plus(lost ? LIFETIME : RENEWED_UNSEEN));
-        }
-    }
-
-    TenantAlerts(TenantId tenant) {
+    TenantAlerts(TenantId tenant, Severity minSeverity) {
         this.tenant = tenant;
+        this.minSeverity = minSeverity;
     }
 
     /**
-     * Returns where the next search for incidents should begin: at the start of the oldest firing
-     * alert, but between {@link #SHORTEST_RANGE} and {@link #LONGEST_RANGE} ago.
+     * Updates the alerts from a search, and returns whether one has begun to fire. A failed search
+     * is not passed, and so changes nothing.
      */
-    synchronized Instant rangeStart(Instant now) {
-        Instant start = now.minus(SHORTEST_RANGE);
-        for (Firing one : firing.values()) {
-            start = Comparators.min(start, one.since());
+    synchronized boolean update(Poll poll, Instant now) {
+        Map<Alert.Labels, FaultState> found = new HashMap<>();
+        for (FaultState fault : poll.faults()) {
+            if (counts(fault, poll, now)) {
+                found.merge(
+                        Alert.Labels.of(tenant, fault),
+                        fault,
+                        (a, b) -> Comparators.max(a, b, MOST_CURRENT));
+            }
         }
-        return Comparators.max(start, now.minus(LONGEST_RANGE));
+        for (Alert.Labels labels : List.copyOf(alerts.keySet())) {
+            if (isFiring(labels, now) && !found.containsKey(labels)) {
+                follow(labels, poll, found, now);
+            }
+        }
+        boolean hasNew = false;
+        for (var one : found.entrySet()) {
+            boolean wasFiring = isFiring(one.getKey(), now);
+            track(one.getKey(), one.getValue(), now);
+            hasNew |= !wasFiring && isFiring(one.getKey(), now);
+        }
+        hasPolled |= poll.isComplete();
+        return hasNew;
+    }
+
+    private boolean counts(FaultState fault, Poll poll, Instant now) {
+        Alert.Labels labels = Alert.Labels.of(tenant, fault);
+        boolean isKnown =
+                isFiring(labels, now) && !fault.end().isBefore(alerts.get(labels).startsAt);
+        return fault.severity().isAtLeast(minSeverity)
+                && switch (fault.phase()) {
+                    // Spans that could not be read look like a service that has stopped sending,
+                    // and like a recovery.
+                    case ONGOING ->
+                            isKnown
+                                    || poll.isComplete()
+                                    || fault.kind() != IncidentKind.FEWER_CALLS;
+                    case RECOVERED -> poll.isComplete();
+                    // These begin no alert, but one may be firing from before a restart.
+                    case WITHOUT_TRAFFIC, BASELINE -> isKnown || (!hasPolled && poll.isComplete());
+                };
     }
 
     /**
-     * Updates the alerts from the result of a search for incidents. It is not called for a failed
-     * search, which thus changes nothing.
+     * Continues an alert whose labels no fault has any more, if a fault has taken it over: a delay
+     * may turn into time-outs, or errors may be traced to a database. That fault gets an alert of
+     * its own only if it is more severe.
      */
-    synchronized void update(Poll poll, Instant now) {
-        Set<String> ongoing = new HashSet<>();
-        for (Observation one : poll.incidents()) {
-            // Spans that could not be read look like a service that has stopped sending, so an
-            // incomplete search starts no alert of that kind.
-            boolean doubtful =
-                    one.isSilence() && !poll.isComplete() && !firing.containsKey(one.cause());
-            if (one.ongoing() && !doubtful && ongoing.add(one.cause())) {
-                fire(one, now);
+    private void follow(
+            Alert.Labels labels, Poll poll, Map<Alert.Labels, FaultState> found, Instant now) {
+        Tracked known = alerts.get(labels);
+        Optional<FaultState> successor =
+                poll.faults().stream()
+                        .filter(one -> one.environment().equals(labels.environment()))
+                        .filter(one -> one.suspects().contains(labels.culprit()))
+                        .filter(
+                                one ->
+                                        one.severity().isAtLeast(labels.severity())
+                                                || one.kind() == labels.kind())
+                        .filter(one -> !one.end().isBefore(known.startsAt))
+                        .filter(one -> poll.isComplete() || one.phase() == Phase.ONGOING)
+                        .max(MOST_CURRENT);
+        if (successor.isPresent()) {
+            Alert.Labels own = Alert.Labels.of(tenant, successor.get());
+            if (own.severity() == labels.severity() && !isFiring(own, now)) {
+                found.remove(own);
             }
-        }
-        if (poll.isComplete()) {
-            for (Firing one : List.copyOf(firing.values())) {
-                if (!ongoing.contains(one.labels().cause())) {
-                    endOrLose(one, poll);
-                }
-            }
+            track(labels, successor.get(), now);
+        } else if (poll.isComplete()) {
+            Instant until = Comparators.min(known.until, known.seen.plus(HOLD));
+            alerts.put(labels, new Tracked(known.fault, known.startsAt, known.seen, until));
         }
     }
 
-    private void fire(Observation incident, Instant now) {
-        Firing known = firing.get(incident.cause());
-        // Keep the labels of a known alert. Its service may change, as when several services call
-        // one database, and that must not notify anyone again.
-        Alert.Labels labels = known == null ? Alert.Labels.of(tenant, incident) : known.labels();
-        Instant since =
-                known == null ? incident.start() : Comparators.min(known.since(), incident.start());
-        // The next search normally reaches back to the incident's start. But if requests have
-        // failed for as far back as was searched, that start is only the edge of the search.
-        // Reaching back to it would make each search longer than the last.
-        firing.put(
-                incident.cause(),
-                new Firing(
-                        labels, incident, incident.isFailing() ? now : since, now, false, false));
-        ends.remove(labels);
+    private void track(Alert.Labels labels, FaultState fault, Instant now) {
+        Instant until =
+                switch (fault.phase()) {
+                    case ONGOING, WITHOUT_TRAFFIC -> now.plus(RENEWED_UNSEEN);
+                    case RECOVERED -> fault.end().plus(HOLD);
+                    case BASELINE -> now;
+                };
+        Instant startsAt = isFiring(labels, now) ? alerts.get(labels).startsAt : fault.since();
+        alerts.put(labels, new Tracked(fault, startsAt, now, until));
     }
 
-    private void endOrLose(Firing alert, Poll poll) {
-        String cause = alert.labels().cause();
-        Optional<Observation> ended =
-                poll.incidents().stream()
-                        .filter(one -> one.cause().equals(cause))
-                        .filter(one -> one.end().isAfter(alert.latest().start()))
-                        .max(Comparator.comparing(Observation::end));
-        // Trust the end only if the searched range includes the incident's start. Otherwise the
-        // fault may merely have lasted so long that it looks normal.
-        if (ended.isPresent() && !poll.from().isAfter(alert.since())) {
-            Observation end = ended.get();
-            firing.remove(cause);
-            ends.put(alert.labels(), new Alert(alert.labels(), end, end.start(), end.end()));
-        } else {
-            firing.put(cause, alert.asLost());
-        }
+    private boolean isFiring(Alert.Labels labels, Instant now) {
+        return alerts.containsKey(labels) && alerts.get(labels).until.isAfter(now);
     }
 
     /**
-     * Returns the alerts to send now, and forgets those whose incident has long ended or has not
-     * been seen for long.
+     * Returns the alerts to send to one Alertmanager.
+     *
+     * @param delivered when it last accepted all that was due
      */
-    synchronized List<Alert> due(Instant now) {
-        firing.values().removeIf(one -> one.isForgotten(now));
-        ends.values().removeIf(end -> now.isAfter(end.endsAt().plus(END_KEPT)));
-        List<Alert> due = new ArrayList<>(ends.values());
-        for (Firing one : firing.values()) {
-            if (one.isDue(now)) {
-                due.add(
-                        new Alert(
-                                one.labels(),
-                                one.latest(),
-                                one.latest().start(),
-                                now.plus(LIFETIME)));
-            }
-        }
+    synchronized List<Alert> due(Instant now, Instant delivered) {
+        alerts.values().removeIf(one -> now.isAfter(one.until.plus(END_KEPT)));
+        List<Alert> due = new ArrayList<>();
+        alerts.forEach(
+                (labels, one) -> {
+                    if (delivered.isBefore(one.until.plus(END_REPEATED))) {
+                        Phase phase = one.fault.phase();
+                        boolean isLost =
+                                (phase == Phase.ONGOING || phase == Phase.WITHOUT_TRAFFIC)
+                                        && now.isAfter(one.seen.plus(END_REPEATED));
+                        Instant endsAt = Comparators.min(one.until, now.plus(LIFETIME));
+                        due.add(new Alert(labels, one.fault, isLost, one.startsAt, endsAt));
+                    }
+                });
         return due;
     }
 
-    /** Records that Alertmanager has accepted an alert, so that it is not sent again at once. */
-    synchronized void accepted(Alert alert) {
-        ends.remove(alert.labels(), alert);
-        Firing current = firing.get(alert.labels().cause());
-        if (current != null && current.latest().equals(alert.latest())) {
-            firing.put(alert.labels().cause(), current.asDelivered());
-        }
+    synchronized long firing(Instant now) {
+        return alerts.keySet().stream().filter(labels -> isFiring(labels, now)).count();
     }
 
     synchronized boolean isEmpty() {
-        return firing.isEmpty() && ends.isEmpty();
+        return alerts.isEmpty();
     }
 }

@@ -82,12 +82,6 @@ final class AnomalyDetector {
      */
     private static final int MAX_POOLED = 500;
 
-    /**
-     * If this share of a route's requests fails, the durations of that time are no baseline, since
-     * failed requests often end at once.
-     */
-    private static final double OUTAGE_SHARE = 0.25;
-
     private final SeriesSet series;
     private final CallGraph graph;
     private final List<Anomaly> found = new ArrayList<>();
@@ -99,7 +93,8 @@ final class AnomalyDetector {
     }
 
     /** Finds the anomalies, but looks for no slowdowns in the {@code skipped} series. */
-    static List<Anomaly> in(SeriesSet series, CallGraph graph, Set<SeriesKey> skipped) throws InterruptedException {
+    static List<Anomaly> in(SeriesSet series, CallGraph graph, Set<SeriesKey> skipped)
+            throws InterruptedException {
         AnomalyDetector anomalies = new AnomalyDetector(series, graph);
         series.services().forEach(anomalies::addErrors);
         for (var group : series.ofAllRoutes().entrySet()) {
@@ -167,7 +162,8 @@ final class AnomalyDetector {
                         keys.stream()
                                 .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
                                 .toList());
-        for (ChangePointSearch.Run run : ChangePointSearch.in(signal, series.grid(), LONG_MILLIS, List.of())) {
+        for (ChangePointSearch.Run run :
+                ChangePointSearch.in(signal, series.grid(), LONG_MILLIS, List.of())) {
             boolean fails =
                     failures.stored(run.from(), run.to())
                             >= FAILING_SHARE * errors.stored(run.from(), run.to());
@@ -197,7 +193,7 @@ final class AnomalyDetector {
                             new Share(run.usual().all(), run.usual().bad()),
                             isClearer ? inner : inside);
             found.add(anomaly);
-            if (fails && isHarmful && inside.value() >= OUTAGE_SHARE) {
+            if (fails && isHarmful && inside.value() >= Baseline.DISTORTING_SHARE) {
                 outages.add(anomaly);
             }
         }
@@ -210,7 +206,8 @@ final class AnomalyDetector {
                 .filter(
                         one ->
                                 one.subject().route().isEmpty()
-                                        ? graph.leadsTo(own, CallGraph.service(one.subject().service()))
+                                        ? graph.leadsTo(
+                                                own, CallGraph.service(one.subject().service()))
                                         : one.subject().service().equals(key.service())
                                                 && one.subject().route().equals(key.route()))
                 .map(Anomaly::period)
@@ -242,18 +239,19 @@ final class AnomalyDetector {
      */
     private void addDelaysOf(SeriesKey subject, Map<SeriesKey, TimeSeries> members) {
         List<Anomaly> kept = new ArrayList<>();
- List<Period> excluded = outagesOf(subject);
+        List<Period> excluded = outagesOf(subject);
         for (Signal signal : DelaySignal.of(members, series.grid())) {
             for (ChangePointSearch.Run run :
-                    ChangePointSearch.in(signal, series.grid(), Double.POSITIVE_INFINITY, excluded)) {
+                    ChangePointSearch.in(
+                            signal, series.grid(), Double.POSITIVE_INFINITY, excluded)) {
                 Anomaly anomaly = delayOf(subject, members, run);
                 double known =
                         kept.stream()
                                 .filter(
                                         one ->
                                                 one.isHarmful()
-                                                        && one.from() < anomaly.to()
-                                                        && anomaly.from() < one.to() && Fault.isOneLevel(one, anomaly))
+                                                        && mayRepeat(
+                                                                one.period(), anomaly.period()))
                                 .mapToDouble(Anomaly::harm)
                                 .sum();
                 if (anomaly.harm() > 0 && known < MOST * anomaly.harm()) {
@@ -264,11 +262,18 @@ final class AnomalyDetector {
         found.addAll(kept);
     }
 
+    /** A slowdown that creeps in passes a lower threshold much earlier, and that is its start. */
+    private static boolean mayRepeat(Period higher, Period lower) {
+        return higher.from() < lower.to()
+                && lower.from() < higher.to()
+                && higher.startSecond() - lower.startSecond() <= Incidents.RECURRENCE.toSeconds();
+    }
+
     private Anomaly delayOf(
             SeriesKey subject, Map<SeriesKey, TimeSeries> members, ChangePointSearch.Run run) {
         Baseline usual = run.usual();
         Share inside = Share.of(usual.limits(), run.from(), run.to());
- double unusual = 1 - usual.share() / inside.value();
+        double unusual = 1 - usual.share() / inside.value();
         double added = 0;
         double usualTime = 0;
         RequestSums good = RequestSums.NONE;
@@ -312,7 +317,13 @@ final class AnomalyDetector {
                         && (added >= ADDED_SHARE * usualTime
                                 || added >= HANG_MILLIS * inside.bad().requests());
         return new DelayAnomaly(
-                subject, periodOf(run), usual.limits().buckets(), isHarmful, added, good, inside.bad());
+                subject,
+                periodOf(run),
+                usual.limits().buckets(),
+                isHarmful,
+                added,
+                good,
+                inside.bad());
     }
 
     private Period periodOf(ChangePointSearch.Run run) {

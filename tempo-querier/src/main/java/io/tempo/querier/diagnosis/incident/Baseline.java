@@ -27,7 +27,10 @@ record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad)
      */
     private static final double OUTLIER_REQUESTS = 4;
 
-    static Baseline before(int end, Signal.Limits limits) {
+    /** From this share of failed or slow requests on, the durations of a time are no baseline. */
+ static final double DISTORTING_SHARE = 0.25;
+
+ static Baseline before(int end, Signal.Limits limits) {
         RequestSums all = limits.all(end - TimeGrid.USUAL, end);
         RequestSums bad = limits.bad(end - TimeGrid.USUAL, end);
         if (bad.stored() < OUTLIER_REQUESTS) {

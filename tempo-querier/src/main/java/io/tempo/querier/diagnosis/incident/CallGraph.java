@@ -27,7 +27,7 @@ final class CallGraph {
     private final Map<List<String>, String> callees = new HashMap<>();
 
     /** Caches the direct and indirect callers of each node. */
- private final Map<Node, Set<Node>> callers = new HashMap<>();
+    private final Map<Node, Set<Node>> callers = new HashMap<>();
 
     /**
      * A service, given by its full name, or a dependency that sends no spans, such as a database.
@@ -100,7 +100,8 @@ final class CallGraph {
 
     private Set<Node> callersOf(Node node) {
         return calls.nodes().contains(node)
-                ? callers.computeIfAbsent(node, _ -> Graphs.reachableNodes(Graphs.transpose(calls), node))
+                ? callers.computeIfAbsent(
+                        node, _ -> Graphs.reachableNodes(Graphs.transpose(calls), node))
                 : Set.of(node);
     }
 }

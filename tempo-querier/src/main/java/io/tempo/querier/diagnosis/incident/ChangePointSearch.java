@@ -110,12 +110,19 @@ final class ChangePointSearch {
      */
     record Run(int from, int to, boolean isOver, Baseline usual, int badSteps, double score) {
         Run through(Run later) {
-            return new Run(from, later.to, later.isOver, usual, badSteps + later.badSteps, score + later.score);
+            return new Run(
+                    from,
+                    later.to,
+                    later.isOver,
+                    usual,
+                    badSteps + later.badSteps,
+                    score + later.score);
         }
     }
 
-    private ChangePointSearch(Signal signal, TimeGrid grid, double longMillis, List<Period> outages) {
- this.outages = outages;
+    private ChangePointSearch(
+            Signal signal, TimeGrid grid, double longMillis, List<Period> outages) {
+        this.outages = outages;
         this.longMillis = longMillis;
         this.signal = signal;
         this.grid = grid;
@@ -180,7 +187,7 @@ final class ChangePointSearch {
     private boolean keepsBaseline(Run run, int step) {
         return isKnown(run.usual)
                 && step >= run.to
-                && distorts(run.from, run.to, step)
+                && distorts(run.from, run.to, step) && signal.distortsBaseline(Share.of(run.usual.limits(), run.from, run.to).value())
                 && grid.seconds(run.usual.end(), step)
                         < Math.max(TimeGrid.DAY_SECONDS, 2 * grid.usualSeconds());
     }
@@ -208,13 +215,14 @@ final class ChangePointSearch {
     /**
      * Returns the time step at which the hour of comparison for {@code step} ends. This is normally
      * {@code step} itself. With plenty of traffic, it is rounded down to a multiple of {@link
-     * #PAUSE_STEPS}, so that neighbouring steps can share the totals of one hour. After an outage, it is
-     * the start of the outage: requests that fail at once would make the recovery look slow.
+     * #PAUSE_STEPS}, so that neighbouring steps can share the totals of one hour. After an outage,
+     * it is the start of the outage: requests that fail at once would make the recovery look slow.
      */
     private int usualEnd(int step) {
         int end = step;
         for (Period outage : outages) {
-            if (step >= Math.max(outage.from(), outage.to() - PAUSE_STEPS) && distorts(outage.from(), outage.to(), step)) {
+            if (step >= Math.max(outage.from(), outage.to() - PAUSE_STEPS)
+                    && distorts(outage.from(), outage.to(), step)) {
                 end = Math.min(end, outage.from());
             }
         }
@@ -421,7 +429,8 @@ final class ChangePointSearch {
         Signal.Limits limits = run.usual.limits();
         int from = run.from;
         int to = run.to;
-        if (!grid.isCoarse(from - PAUSE_STEPS) && limits.bad(from - TimeGrid.USUAL, from - PAUSE_STEPS).stored() == 0) {
+        if (!grid.isCoarse(from - PAUSE_STEPS)
+                && limits.bad(from - TimeGrid.USUAL, from - PAUSE_STEPS).stored() == 0) {
             from =
                     IntStream.rangeClosed(Math.max(Math.min(free, from), from - PAUSE_STEPS), from)
                             .filter(step -> limits.bad(step, step + 1).stored() > 0)

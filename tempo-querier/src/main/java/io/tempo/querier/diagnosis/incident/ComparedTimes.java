@@ -25,7 +25,7 @@ final class ComparedTimes {
      * like a change.
      */
     static Comparison of(DetectedIncident detected, List<DetectedIncident> detections) {
- int stepSeconds = detected.series().grid().stepSeconds();
+        int stepSeconds = detected.series().grid().stepSeconds();
         long length = detected.end() - detected.start();
         long margin = length > 4L * stepSeconds ? stepSeconds : 0;
         long wanted =

@@ -86,6 +86,13 @@ final class DelaySignal implements Signal {
                 - storedBefore[Math.clamp(from, 0, highest.length)];
     }
 
+    /**
+     * A few slow requests hardly move the median. Keeping the baseline after them would join the
+     * usual stalls of a service into one long slowdown.
+     */
+    @Override
+    public boolean distortsBaseline(double share) { return share >= Baseline.DISTORTING_SHARE; }
+
     @Override
     public Limits limitsAt(int step) {
         List<Judged> judged = new ArrayList<>();

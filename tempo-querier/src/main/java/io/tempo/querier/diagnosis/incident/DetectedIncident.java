@@ -53,9 +53,11 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     }
 
     /** Finds errors and slowdowns among the traces of a filter, which may stop without a fault. */
-    static List<DetectedIncident> inFiltered(SeriesSet series, long rangeEnd) throws InterruptedException {
+    static List<DetectedIncident> inFiltered(SeriesSet series, long rangeEnd)
+            throws InterruptedException {
         CallGraph graph = new CallGraph(series);
-        return of(Fault.among(AnomalyDetector.in(series, graph, Set.of()), graph), series, rangeEnd);
+        return of(
+                Fault.among(AnomalyDetector.in(series, graph, Set.of()), graph), series, rangeEnd);
     }
 
     private static List<DetectedIncident> of(List<Fault> faults, SeriesSet series, long rangeEnd) {
@@ -107,17 +109,23 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     /** Limits a TraceQL search to the incident's environment, if its tenant has several. */
     String inEnvironment(String query) {
         return series.environment()
-                .map(name -> Selection.of(query, 0, 0).keptSpans("{ " + Deployment.condition(name) + " }", "").query())
+                .map(
+                        name ->
+                                Selection.of(query, 0, 0)
+                                        .keptSpans("{ " + Deployment.condition(name) + " }", "")
+                                        .query())
                 .orElse(query);
     }
 
     /** Returns whether other environments have traces that look like those of this incident. */
     boolean showsElsewhere() {
         Anomaly cause = cause();
-        ToDoubleFunction<SeriesSet> affected = set -> set.sumAligned(cause.buckets(), 1).stored(cause.from(), cause.to(), 1);
+        ToDoubleFunction<SeriesSet> affected =
+                set -> set.sumAligned(cause.buckets(), 1).stored(cause.from(), cause.to(), 1);
         return series.environment().isPresent()
                 && !isSilence()
-                && affected.applyAsDouble(series.ofAllEnvironments()) > affected.applyAsDouble(series);
+                && affected.applyAsDouble(series.ofAllEnvironments())
+                        > affected.applyAsDouble(series);
     }
 
     IncidentId id() {

@@ -48,16 +48,22 @@ final class ErrorDescriber {
      *
      * @param messages is applied to the error's message before it is shown
      */
-    Optional<Findings> describe(ErrorAnomaly cause, boolean withAttributes, UnaryOperator<String> messages)
+    Optional<Findings> describe(
+            ErrorAnomaly cause, boolean withAttributes, UnaryOperator<String> messages)
             throws InterruptedException {
         List<ErrorReport.Group> groups = confirmedGroups();
         long requests =
                 Math.max(
                         groups.stream()
-                                .mapToLong(group -> cause.fails() ? group.failed() : group.refused() + group.cancelled())
+                                .mapToLong(
+                                        group ->
+                                                cause.fails()
+                                                        ? group.failed()
+                                                        : group.refused() + group.cancelled())
                                 .sum(),
                         groups.stream().mapToLong(ErrorReport.Group::requests).max().orElse(0));
-        double detectedRequests = cause.extraRequests() / Math.max(1, cause.inside().bad().meanCalls());
+        double detectedRequests =
+                cause.extraRequests() / Math.max(1, cause.inside().bad().meanCalls());
         if (requests == 0
                 || (population.selection().isEverything()
                         && !detected.isOngoing()
@@ -65,8 +71,12 @@ final class ErrorDescriber {
             return Optional.empty();
         }
         ErrorReport.Group first =
-                groups.stream().filter(group -> isOf(group, cause.subject())).findFirst().orElse(groups.getFirst());
-        boolean hasFailed = 2.0 * groups.stream().mapToLong(ErrorReport.Group::failed).sum() > requests;
+                groups.stream()
+                        .filter(group -> isOf(group, cause.subject()))
+                        .findFirst()
+                        .orElse(groups.getFirst());
+        boolean hasFailed =
+                2.0 * groups.stream().mapToLong(ErrorReport.Group::failed).sum() > requests;
         Findings.Requests affected = requestsOf(groups, requests);
         String message = messages.apply(first.message());
         Optional<DelayAnomaly> delay = delayBehind(first);
@@ -75,8 +85,13 @@ final class ErrorDescriber {
                         detected.isFailing() ? IncidentKind.FAILING : IncidentKind.ERRORS,
                         delay.isPresent() ? delay.get() : cause,
                         detected.fault().inOneRoute(cause, ErrorAnomaly.class),
-                        delay.map(this::timeoutTitle).orElseGet(() -> wording.errors(cause, first, message)),
-                        wording.harm(hasFailed ? "failed" : "had the error", requests, affected.isEstimate(), affected.routes()),
+                        delay.map(this::timeoutTitle)
+                                .orElseGet(() -> wording.errors(cause, first, message)),
+                        wording.harm(
+                                hasFailed ? "failed" : "had the error",
+                                requests,
+                                affected.isEstimate(),
+                                affected.routes()),
                         new IncidentReport.Cause(first.id(), first.exceptionType(), message),
                         spansOf(first, cause, withAttributes),
                         affected));
@@ -103,7 +118,8 @@ final class ErrorDescriber {
                 groups.stream().mapToLong(ErrorReport.Group::lastUnixMs).max().orElseThrow());
     }
 
-    private Findings.Spans spansOf(ErrorReport.Group group, ErrorAnomaly cause, boolean withAttributes)
+    private Findings.Spans spansOf(
+            ErrorReport.Group group, ErrorAnomaly cause, boolean withAttributes)
             throws InterruptedException {
         ErrorReport.Example newest = group.examples().getFirst();
         ChangeReport.Example example = new ChangeReport.Example(newest.traceID(), newest.spanID());
@@ -113,7 +129,8 @@ final class ErrorDescriber {
                 group.query(),
                 example,
                 withAttributes
-                        ? BadCalls.failed(cause.subject().service(), group.operation()).shared(population, example)
+                        ? BadCalls.failed(cause.subject().service(), group.operation())
+                                .shared(population, example)
                         : List.of());
     }
 
@@ -121,7 +138,8 @@ final class ErrorDescriber {
     private Optional<DelayAnomaly> delayBehind(ErrorReport.Group group) {
         Fault fault = detected.fault();
         if (IncidentText.isTimeout(group)
-                && fault.anomalies().stream().anyMatch(one -> one instanceof DelayAnomaly && one.isHarmful())
+                && fault.anomalies().stream()
+                        .anyMatch(one -> one instanceof DelayAnomaly && one.isHarmful())
                 && fault.cause(Anomaly.Kind.DELAY) instanceof DelayAnomaly delay) {
             CallGraph.Node slow = fault.suspect(Anomaly.Kind.DELAY);
             if (!slow.equals(fault.suspect(detected.kind())) || slow.isService()) {
@@ -132,7 +150,8 @@ final class ErrorDescriber {
     }
 
     private String timeoutTitle(DelayAnomaly delay) {
-        return wording.delay(delay, detected.fault().suspect(Anomaly.Kind.DELAY)) + ", and requests time out";
+        return wording.delay(delay, detected.fault().suspect(Anomaly.Kind.DELAY))
+                + ", and requests time out";
     }
 
     private List<ErrorReport.Group> errorGroups() throws InterruptedException {

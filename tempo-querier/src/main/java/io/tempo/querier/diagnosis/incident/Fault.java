@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
-
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -84,7 +83,10 @@ final class Fault {
             return false;
         }
         // A consumer that is still silent must not end with another one that has just resumed.
-        if (worst instanceof SilenceAnomaly silence && silence.stoppedWith(next) && worst.isOver() && !next.isOver()) {
+        if (worst instanceof SilenceAnomaly silence
+                && silence.stoppedWith(next)
+                && worst.isOver()
+                && !next.isOver()) {
             return false;
         }
         if (worst.kind() == Anomaly.Kind.BLACKOUT) {
@@ -95,15 +97,17 @@ final class Fault {
             if ((known.hasSubjectOf(next)
                             && (isWithin
                                     || known.coincidesWith(next)
-                                    || next instanceof DelayAnomaly) && isOneLevel(known, next))
-                    || (known.isHarmful() && isPartOf(known, next) && isWithin)) {
+                                    || next instanceof DelayAnomaly)
+                            && isOneLevel(known, next))
+                    || (known.isHarmful() && isPartOf(known, next) && isWithin) || (known.isHarmful() && haveOneCallee(known, next) && isOneLevel(known, next))) {
                 return true;
             }
         }
         // Some routes call a slow service only rarely, so the start and end of their anomalies are
         // vague. A partial overlap is then enough.
         boolean isSameDelay =
-                worst instanceof DelayAnomaly && next instanceof DelayAnomaly
+                worst instanceof DelayAnomaly
+                        && next instanceof DelayAnomaly
                         && next.harm() < worst.harm()
                         && 3
                                         * (Math.min(worst.to(), next.to())
@@ -125,7 +129,8 @@ final class Fault {
      * worsening, and so a separate fault.
      */
     static boolean isOneLevel(Anomaly known, Anomaly next) {
- return Math.abs(next.period().startSecond() - known.period().startSecond()) < known.period().grid().usualSeconds();
+        return Math.abs(next.period().startSecond() - known.period().startSecond())
+                < known.period().grid().usualSeconds();
     }
 
     /**
@@ -138,6 +143,19 @@ final class Fault {
                 && other.kind() == one.kind()
                 && one.subject().service().equals(other.subject().service())
                 && other.subject().error().isEmpty();
+    }
+
+    /**
+     * Returns whether both are failed calls from one service to the same callee. Each operation has
+     * errors of its own, and a rare one shows later and ends earlier.
+     */
+    private boolean haveOneCallee(Anomaly one, Anomaly other) {
+        CallGraph.Node callee = graph.suspectOf(one.subject());
+        return one.kind() == Anomaly.Kind.FAILURES
+                && other.kind() == one.kind()
+                && one.subject().service().equals(other.subject().service())
+                && !callee.equals(CallGraph.service(one.subject().service()))
+                && callee.equals(graph.suspectOf(other.subject()));
     }
 
     private boolean areRelated(Anomaly known, Anomaly next) {
@@ -294,14 +312,16 @@ final class Fault {
      * silent for longest. So the incident keeps its id when the others resume.
      */
     String silenceName(SilenceAnomaly cause) {
-        List<SilenceAnomaly> together = only(SilenceAnomaly.class, detected).filter(cause::stoppedWith).toList();
+        List<SilenceAnomaly> together =
+                only(SilenceAnomaly.class, detected).filter(cause::stoppedWith).toList();
         boolean isOutlasted =
                 cause.isOver()
                         && together.stream()
                                 .filter(one -> one.isHarmful() && !anomalies.contains(one))
                                 .anyMatch(one -> !one.isOver() || one.to() > cause.to());
         Function<Anomaly, String> name = one -> one.subject().kind() + one.subject().route();
-        Comparator<SilenceAnomaly> byUsualRate = Comparator.comparingDouble(SilenceAnomaly::usualPerSecond);
+        Comparator<SilenceAnomaly> byUsualRate =
+                Comparator.comparingDouble(SilenceAnomaly::usualPerSecond);
         return isOutlasted
                 ? "resumed " + name.apply(cause)
                 : name.apply(Collections.max(together, byUsualRate.thenComparing(name)));
@@ -337,7 +357,9 @@ final class Fault {
         Predicate<Anomaly> isConsumer = one -> one.subject().kind() != SeriesKey.Kind.REQUESTS;
         List<Anomaly> others = mainOf(cause.subject().service()).filter(isConsumer).toList();
         return isConsumer.test(cause)
-                ? Stream.concat(Stream.of(cause), only(SilenceAnomaly.class, others)).distinct().toList()
+                ? Stream.concat(Stream.of(cause), only(SilenceAnomaly.class, others))
+                        .distinct()
+                        .toList()
                 : List.of(cause);
     }
 
@@ -389,7 +411,9 @@ final class Fault {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns whether the worst anomaly of another fault, at any time, is a symptom of this one. */
+    /**
+     * Returns whether the worst anomaly of another fault, at any time, is a symptom of this one.
+     */
     boolean isAlike(Fault other) {
         Anomaly next = other.worst();
         return main().anyMatch(own -> own.hasSubjectOf(next) || isPartOf(own, next));

@@ -63,12 +63,15 @@ public record FaultState(
                 detected.environment(),
                 switch (first.cause(symptom)) {
                     case ErrorAnomaly _ -> IncidentKind.ERRORS;
-                    case DelayAnomaly delay -> delay.hasMoreCalls() ? IncidentKind.MORE_CALLS : IncidentKind.SLOWER;
+                    case DelayAnomaly delay ->
+                            delay.hasMoreCalls() ? IncidentKind.MORE_CALLS : IncidentKind.SLOWER;
                     case SilenceAnomaly _ -> IncidentKind.FEWER_CALLS;
                 },
                 rated.severity(),
                 Culprit.of(first.suspect(symptom), wording),
-                detected.fault().suspects().stream().map(node -> Culprit.of(node, wording)).collect(Collectors.toSet()),
+                detected.fault().suspects().stream()
+                        .map(node -> Culprit.of(node, wording))
+                        .collect(Collectors.toSet()),
                 phaseOf(rated),
                 Instant.ofEpochSecond(rated.first().start()),
                 Instant.ofEpochSecond(detected.end()),

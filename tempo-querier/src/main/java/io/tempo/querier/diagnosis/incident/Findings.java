@@ -57,7 +57,12 @@ record Findings(
                                 root -> List.of(root.service(), root.operation()),
                                 Collectors.summingLong(ErrorReport.Root::requests)));
         return sums.entrySet().stream()
-                .map(sum -> new ErrorReport.Root(sum.getKey().getFirst(), sum.getKey().getLast(), sum.getValue()))
+                .map(
+                        sum ->
+                                new ErrorReport.Root(
+                                        sum.getKey().getFirst(),
+                                        sum.getKey().getLast(),
+                                        sum.getValue()))
                 .sorted(
                         Comparator.comparingLong((ErrorReport.Root root) -> -root.requests())
                                 .thenComparing(ErrorReport.Root::operation)

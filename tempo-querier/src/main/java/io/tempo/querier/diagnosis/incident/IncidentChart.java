@@ -23,7 +23,9 @@ final class IncidentChart {
 
     private IncidentChart() {}
 
-    /** Returns the chart from before the fault's first occurrence to the last step that was read. */
+    /**
+     * Returns the chart from before the fault's first occurrence to the last step that was read.
+     */
     static IncidentReport.Chart of(RatedIncident incident, Anomaly measured) {
         SeriesSet series = incident.detected().series();
         TimeGrid grid = series.grid();
@@ -38,10 +40,13 @@ final class IncidentChart {
         Measure measure = measureOf(measured, series);
         List<Double> values = new ArrayList<>();
         for (long second = first; second < end; second += step) {
-            Double value = measure.value.apply(grid.stepOf(second), grid.stepOf(Math.min(end, second + step)));
+            Double value =
+                    measure.value.apply(
+                            grid.stepOf(second), grid.stepOf(Math.min(end, second + step)));
             values.add(value == null ? null : Figures.rounded(value));
         }
-        return new IncidentReport.Chart(measure.title, measure.unit, 1000 * first, 1000 * step, values);
+        return new IncidentReport.Chart(
+                measure.title, measure.unit, 1000 * first, 1000 * step, values);
     }
 
     private static Measure measureOf(Anomaly anomaly, SeriesSet series) {
@@ -61,7 +66,10 @@ final class IncidentChart {
             }
             case DelayAnomaly delay ->
                     new Measure(
-                            (delay.hasMoreCalls() ? "Calls per request" : "Mean time in the slow part") + of,
+                            (delay.hasMoreCalls()
+                                            ? "Calls per request"
+                                            : "Mean time in the slow part")
+                                    + of,
                             delay.hasMoreCalls() ? "calls" : "ms",
                             (from, to) -> {
                                 RequestSums sums = own.between(from, to);
@@ -74,7 +82,11 @@ final class IncidentChart {
                     new Measure(
                             "Requests per minute" + of,
                             "perMinute",
-                            (from, to) -> 60 * own.between(from, to).requests() / (double) Math.max(1, series.grid().seconds(from, to)));
+                            (from, to) ->
+                                    60
+                                            * own.between(from, to).requests()
+                                            / (double)
+                                                    Math.max(1, series.grid().seconds(from, to)));
         };
     }
 }

@@ -48,17 +48,26 @@ final class IncidentDescriber {
     /** Returns the described incident; empty if it affected none of the queried traces. */
     Optional<Incident> incident(IncidentReport.Comparison compared) throws InterruptedException {
         boolean withAttributes = details.contains(Detail.ATTRIBUTES);
-        UnaryOperator<String> messages = details.contains(Detail.MASKED_MESSAGE) ? Masks::ofMessage : UnaryOperator.identity();
+        UnaryOperator<String> messages =
+                details.contains(Detail.MASKED_MESSAGE)
+                        ? Masks::ofMessage
+                        : UnaryOperator.identity();
         Optional<Findings> findings =
                 switch (detected.cause()) {
                     case ErrorAnomaly cause -> errors.describe(cause, withAttributes, messages);
-                    case DelayAnomaly cause -> new DelayDescriber(detected, population, wording).describe(cause, withAttributes);
-                    case SilenceAnomaly cause -> Optional.of(SilenceDescriber.describe(detected, cause, wording));
+                    case DelayAnomaly cause ->
+                            new DelayDescriber(detected, population, wording)
+                                    .describe(cause, withAttributes);
+                    case SilenceAnomaly cause ->
+                            Optional.of(SilenceDescriber.describe(detected, cause, wording));
                 };
-        return findings.isEmpty() ? Optional.empty() : Optional.of(incident(findings.get(), compared));
+        return findings.isEmpty()
+                ? Optional.empty()
+                : Optional.of(incident(findings.get(), compared));
     }
 
-    private Incident incident(Findings found, IncidentReport.Comparison compared) throws InterruptedException {
+    private Incident incident(Findings found, IncidentReport.Comparison compared)
+            throws InterruptedException {
         IncidentText.Figure figure = wording.figure(found.measured());
         String environment = detected.series().environment().orElse("");
         String title = IncidentText.inEnvironment(environment, found.title());
@@ -71,7 +80,11 @@ final class IncidentDescriber {
                 detected.environment(),
                 wording.serviceOf(found.cause(), fault.suspect(found.cause().kind())),
                 spans.operation(),
-                new IncidentReport.Description(title, found.harm(), figure.text(), title + ": " + found.harm() + "; " + figure.text()),
+                new IncidentReport.Description(
+                        title,
+                        found.harm(),
+                        figure.text(),
+                        title + ": " + found.harm() + "; " + figure.text()),
                 time(requests),
                 new IncidentReport.Impact(
                         Figures.rounded(figure.before()),
@@ -93,11 +106,18 @@ final class IncidentDescriber {
     /** Makes the times more precise than a step, from the first and last affected request. */
     private IncidentReport.Time time(Findings.Requests requests) {
         TimeGrid grid = detected.series().grid();
-        long start = Math.clamp(requests.firstUnixMs(), 1000 * detected.start(), 1000 * grid.second(grid.stepOf(detected.start()) + 1));
+        long start =
+                Math.clamp(
+                        requests.firstUnixMs(),
+                        1000 * detected.start(),
+                        1000 * grid.second(grid.stepOf(detected.start()) + 1));
         long end =
                 detected.isOngoing()
                         ? 1000 * detected.end()
-                        : Math.clamp(requests.lastUnixMs() + 1, 1000 * grid.second(grid.stepOf(detected.end() - 1)), 1000 * detected.end());
+                        : Math.clamp(
+                                requests.lastUnixMs() + 1,
+                                1000 * grid.second(grid.stepOf(detected.end() - 1)),
+                                1000 * detected.end());
         return new IncidentReport.Time(
                 start,
                 Math.max(start, end),
@@ -125,7 +145,8 @@ final class IncidentDescriber {
     private List<String> consequences(Anomaly cause, Anomaly measured) throws InterruptedException {
         List<String> lines = new ArrayList<>();
         if (measured instanceof DelayAnomaly delay) {
-fault.slowerThan(delay).map(wording::slowerRoute).ifPresent(lines::add);}
+            fault.slowerThan(delay).map(wording::slowerRoute).ifPresent(lines::add);
+        }
         List<Anomaly> others =
                 Arrays.stream(Anomaly.Kind.values())
                         .flatMap(one -> fault.worstOfEachSubject(one).stream())

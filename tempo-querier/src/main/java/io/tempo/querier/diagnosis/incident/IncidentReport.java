@@ -34,7 +34,8 @@ public record IncidentReport(
      * @param release the version of the affected spans, if that version was new; may be null
      * @param consequences up to three other changes that belong to the same fault
      * @param query TraceQL that finds the spans of the operation
-     * @param affectedQuery TraceQL that finds the failed or slow spans, in the incident's environment
+     * @param affectedQuery TraceQL that finds the failed or slow spans, in the incident's
+     *     environment
      * @param example one of the affected spans; may be null
      * @param compared the time ranges to pass to {@code /api/changes} for details; null for the
      *     kind {@link IncidentKind#FAILING}
@@ -42,7 +43,10 @@ public record IncidentReport(
      */
     public record Incident(
             String id,
-            IncidentKind kind, Severity severity, String environment, String service,
+            IncidentKind kind,
+            Severity severity,
+            String environment,
+            String service,
             String operation,
             @JsonUnwrapped Description description,
             @JsonUnwrapped Time time,
@@ -51,7 +55,11 @@ public record IncidentReport(
             List<ErrorImpact.Field> shared,
             Release release,
             List<String> consequences,
-            String query, String affectedQuery, ChangeReport.Example example, Comparison compared, @JsonInclude(JsonInclude.Include.NON_NULL) Chart chart) {}
+            String query,
+            String affectedQuery,
+            ChangeReport.Example example,
+            Comparison compared,
+            @JsonInclude(JsonInclude.Include.NON_NULL) Chart chart) {}
 
     /**
      * An incident in words.
@@ -73,7 +81,13 @@ public record IncidentReport(
      * @param occurrences how often the fault has occurred in close succession, including this time
      * @param firstStartUnixMs the start of the first of these occurrences
      */
-    public record Time(long startUnixMs, long endUnixMs, boolean ongoing, boolean becameBaseline, int occurrences, long firstStartUnixMs) {}
+    public record Time(
+            long startUnixMs,
+            long endUnixMs,
+            boolean ongoing,
+            boolean becameBaseline,
+            int occurrences,
+            long firstStartUnixMs) {}
 
     /**
      * An incident's figure before, during and after it.
@@ -81,7 +95,8 @@ public record IncidentReport(
      * @param unit {@code share}, {@code ms}, {@code calls} or {@code perMinute}
      * @param values one for each step; null where there were no requests
      */
-    public record Chart(String title, String unit, long startUnixMs, long stepMs, List<Double> values) {}
+    public record Chart(
+            String title, String unit, long startUnixMs, long stepMs, List<Double> values) {}
 
     /**
      * The harm of an incident in numbers.

@@ -52,7 +52,10 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     record Figure(double before, double inside, String text) {}
 
     static IncidentText of(DetectedIncident detected) {
-        return new IncidentText(detected.fault().graph(), Services.shortener(detected.series().ofAllEnvironments().services()), detected.series().grid());
+        return new IncidentText(
+                detected.fault().graph(),
+                Services.shortener(detected.series().ofAllEnvironments().services()),
+                detected.series().grid());
     }
 
     /** Puts an environment before a title, unless it is "". */
@@ -100,8 +103,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     String errors(Anomaly cause, ErrorReport.Group group, String message) {
         CallGraph.Node suspect = graph.suspectOf(cause.subject());
         String name = nameOf(suspect);
-        String with =
-                message.isBlank() ? "" : " with “" + cut(message, MAX_MESSAGE) + "”";
+        String with = message.isBlank() ? "" : " with “" + cut(message, MAX_MESSAGE) + "”";
         if (!suspect.equals(CallGraph.service(cause.subject().service()))) {
             if (REFUSED.matcher(textOf(group)).find()) {
                 return name + " refuses connections";
@@ -182,7 +184,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      * has not resumed, it is counted up to the end of the time range.
      */
     String missing(List<SilenceAnomaly> silences, long endSecond) {
- SilenceAnomaly silence = silences.getFirst(); int end = grid.stepOf(endSecond + grid.stepSeconds() - 1);
+        SilenceAnomaly silence = silences.getFirst();
+        int end = grid.stepOf(endSecond + grid.stepSeconds() - 1);
         String producer = silence.subject().otherService();
         if (silences.stream()
                 .map(Anomaly::subject)
@@ -206,9 +209,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                                 new Count(missing, missing).rounded(),
                                 silence.subject().kind() != SeriesKey.Kind.REQUESTS
                                         ? "message"
-                                        : silence.isBlackout()
-                                                ? "call"
-                                                : "request"));
+                                        : silence.isBlackout() ? "call" : "request"));
     }
 
     /**
@@ -233,7 +234,11 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                         : " in "
                                 + (names.isEmpty() ? "" : String.join(", ", names) + " and ")
                                 + last;
-        return (isEstimate ? "about " : "") + Figures.count(requests, "request") + " " + outcome + where;
+        return (isEstimate ? "about " : "")
+                + Figures.count(requests, "request")
+                + " "
+                + outcome
+                + where;
     }
 
     Figure figure(Anomaly anomaly) {
@@ -266,7 +271,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     private static Figure duration(DelayAnomaly delay) {
         double before = delay.usual().meanMillis();
         double inside = delay.slow().meanMillis();
-        return new Figure(before, inside, Figures.duration(before) + " → " + Figures.duration(inside));
+        return new Figure(
+                before, inside, Figures.duration(before) + " → " + Figures.duration(inside));
     }
 
     private static Figure requestRate(SilenceAnomaly silence) {
@@ -280,13 +286,17 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         String what =
                 switch (anomaly) {
                     case DelayAnomaly delay -> delay(delay, graph.suspectOf(delay.subject()));
-                    case ErrorAnomaly errors -> ownerOf(errors) + (errors.fails() ? " fails" : " has errors");
+                    case ErrorAnomaly errors ->
+                            ownerOf(errors) + (errors.fails() ? " fails" : " has errors");
                     case SilenceAnomaly silence -> ownerOf(silence) + " gets less work";
                 };
         return what + ": " + figure(anomaly).text();
     }
 
-    /** Returns the title for a delay whose requests lack a call, such as "web probably waits for cart". */
+    /**
+     * Returns the title for a delay whose requests lack a call, such as "web probably waits for
+     * cart".
+     */
     String waitsFor(DelayAnomaly delay, List<MissingCalls.Callee> callees) {
         return ownerOf(delay)
                 + " probably waits for "

@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
 import com.google.common.collect.Sets;
+
 import io.tempo.core.counts.Stratum;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SeriesKey;
@@ -51,7 +52,9 @@ public final class Incidents {
      */
     private static final int MAX_JOBS = 260;
 
-    /** After this many jobs, the remaining incidents of a large tenant are described from samples. */
+    /**
+     * After this many jobs, the remaining incidents of a large tenant are described from samples.
+     */
     private static final int MAX_UNSAMPLED_JOBS = 100;
 
     /** A longer incident of a large tenant is described from a sample. */
@@ -98,8 +101,6 @@ public final class Incidents {
      */
     private static final long MOVED_SECONDS = 600;
 
-    
-
     private static final Comparator<RatedIncident> WORST_FIRST =
             Comparator.comparing(RatedIncident::severity)
                     .reversed()
@@ -108,22 +109,26 @@ public final class Incidents {
                     .thenComparingDouble(one -> -one.detected().fault().worst().harm());
 
     private static final Comparator<RatedIncident> AS_LISTED =
-            Comparator.comparingLong((RatedIncident one) -> one.detected().isOngoing() ? Long.MIN_VALUE : -one.detected().end())
+            Comparator.comparingLong(
+                            (RatedIncident one) ->
+                                    one.detected().isOngoing()
+                                            ? Long.MIN_VALUE
+                                            : -one.detected().end())
                     .thenComparing(WORST_FIRST);
 
     private final DiagnosisSession session;
     private final Selection selection;
     private final int stepSeconds;
     private final long rangeEnd;
- private final SeriesReader reader;
+    private final SeriesReader reader;
 
     /** Whether the range has more than six hours, and too many blocks to run a job for each. */
     private final boolean isLong;
 
     /** Whether the range and the day before it have too many blocks for that. */
- private final boolean isLarge;
+    private final boolean isLarge;
 
- /** All detected incidents, including those that ended before the queried range. */
+    /** All detected incidents, including those that ended before the queried range. */
     private final List<DetectedIncident> detections = new ArrayList<>();
 
     private final Set<String> warnings = new LinkedHashSet<>();
@@ -166,7 +171,11 @@ public final class Incidents {
                         selection.startSeconds(),
                         selection.endSeconds());
         stepSeconds = isLong ? fittingStep(TimeGrid.summedStepFor(step)) : step;
-        isLarge = session.isLong(selection.during(Math.max(0, selection.startSeconds() - TimeGrid.DAY_SECONDS), selection.endSeconds()));
+        isLarge =
+                session.isLong(
+                        selection.during(
+                                Math.max(0, selection.startSeconds() - TimeGrid.DAY_SECONDS),
+                                selection.endSeconds()));
         reader = new SeriesReader(session, stepSeconds, rangeEnd);
         findInAllTraces();
         if (!selection.isEverything()) {
@@ -211,19 +220,25 @@ public final class Incidents {
      *
      * @param query the TraceQL search with which the incident was listed
      */
-    public static IncidentReport withId(DiagnosisSession session, String query, IncidentId id, Set<Detail> details)
+    public static IncidentReport withId(
+            DiagnosisSession session, String query, IncidentId id, Set<Detail> details)
             throws InterruptedException {
         long hour = TimeGrid.HOUR_SECONDS;
         long start = Math.max(0, id.second() - hour / 4);
         Incidents all = new Incidents(session, Selection.of(query, start, start + hour));
         Optional<RatedIncident> found = all.nearest(id, _ -> MOVED_SECONDS);
-        long last = Math.min(session.now().getEpochSecond(), id.second() + TimeGrid.DAY_SECONDS + hour);
+        long last =
+                Math.min(session.now().getEpochSecond(), id.second() + TimeGrid.DAY_SECONDS + hour);
         if (all.rangeEnd < last && found.map(one -> one.detected().isOngoing()).orElse(true)) {
             // The incident outlasts the hour that was searched, or crept in too slowly to show in
             // it. Search up to the present; from its start if that allows ten-second steps.
             boolean isRecent = last - start <= 6 * hour;
-            Incidents later = new Incidents(session, Selection.of(query, isRecent ? start : last - hour / 4, last));
-            Optional<RatedIncident> whole = later.nearest(id, one -> Math.max(MOVED_SECONDS, (one.end() - one.start()) / 2));
+            Incidents later =
+                    new Incidents(
+                            session, Selection.of(query, isRecent ? start : last - hour / 4, last));
+            Optional<RatedIncident> whole =
+                    later.nearest(
+                            id, one -> Math.max(MOVED_SECONDS, (one.end() - one.start()) / 2));
             if (whole.isPresent()) {
                 return later.report(List.of(whole.get()), details);
             }
@@ -231,10 +246,19 @@ public final class Incidents {
         return all.report(found.stream().toList(), details);
     }
 
-    private Optional<RatedIncident> nearest(IncidentId id, ToLongFunction<DetectedIncident> movedSeconds) throws InterruptedException {
-        return rated(one -> one.hasCauseOf(id) && one.start() - movedSeconds.applyAsLong(one) <= id.second() && id.second() <= one.end())
+    private Optional<RatedIncident> nearest(
+            IncidentId id, ToLongFunction<DetectedIncident> movedSeconds)
+            throws InterruptedException {
+        return rated(
+                        one ->
+                                one.hasCauseOf(id)
+                                        && one.start() - movedSeconds.applyAsLong(one)
+                                                <= id.second()
+                                        && id.second() <= one.end())
                 .stream()
-                .min(Comparator.comparingLong(one -> Math.abs(one.detected().start() - id.second())));
+                .min(
+                        Comparator.comparingLong(
+                                one -> Math.abs(one.detected().start() - id.second())));
     }
 
     /**
@@ -243,13 +267,17 @@ public final class Incidents {
      *
      * @param described only faults with at least this severity are described, with masked messages
      */
-    public static List<FaultState> states(DiagnosisSession session, Selection selection, Severity described)
+    public static List<FaultState> states(
+            DiagnosisSession session, Selection selection, Severity described)
             throws InterruptedException {
         Incidents all = new Incidents(session, selection);
-        List<RatedIncident> found = new ArrayList<>(all.rated(one -> one.isIn(selection) || !one.hasRecovered()));
+        List<RatedIncident> found =
+                new ArrayList<>(all.rated(one -> one.isIn(selection) || !one.hasRecovered()));
         found.sort(WORST_FIRST);
-        List<RatedIncident> wanted = found.stream().filter(one -> one.severity().isAtLeast(described)).toList();
-        Map<RatedIncident, Optional<Incident>> incidents = all.describe(wanted, Set.of(Detail.MASKED_MESSAGE));
+        List<RatedIncident> wanted =
+                found.stream().filter(one -> one.severity().isAtLeast(described)).toList();
+        Map<RatedIncident, Optional<Incident>> incidents =
+                all.describe(wanted, Set.of(Detail.MASKED_MESSAGE));
         return found.stream()
                 // Leave out those that whole traces do not confirm.
                 .filter(one -> !incidents.containsKey(one) || incidents.get(one).isPresent())
@@ -257,7 +285,8 @@ public final class Incidents {
                 .toList();
     }
 
-    private List<RatedIncident> rated(Predicate<DetectedIncident> wanted) throws InterruptedException {
+    private List<RatedIncident> rated(Predicate<DetectedIncident> wanted)
+            throws InterruptedException {
         return RatedIncident.of(detections, wanted, reader::historyBefore);
     }
 
@@ -279,7 +308,8 @@ public final class Incidents {
                 detections.addAll(DetectedIncident.in(one, skipped, arrived, rangeEnd));
             }
             if (horizon >= now - SeriesReader.RECENT_SECONDS
-                    || detections.stream().noneMatch(one -> one.isIn(selection) && one.isCutOff())) {
+                    || detections.stream()
+                            .noneMatch(one -> one.isIn(selection) && one.isCutOff())) {
                 break;
             }
         }
@@ -292,10 +322,12 @@ public final class Incidents {
     private long horizonAfter(long seconds) {
         return Math.max(
                 rangeEnd,
-                Math.min(rangeEnd + seconds, session.now().getEpochSecond() - SeriesReader.RECENT_SECONDS));
- }
+                Math.min(
+                        rangeEnd + seconds,
+                        session.now().getEpochSecond() - SeriesReader.RECENT_SECONDS));
+    }
 
- private TimeGrid gridUpTo(long horizon) {
+    private TimeGrid gridUpTo(long horizon) {
         return TimeGrid.lookingBack(selection.startSeconds(), horizon, stepSeconds);
     }
 
@@ -311,7 +343,8 @@ public final class Incidents {
                 && session.tracesIn(selection.during(start - back, start)) > FILTERED_TRACES) {
             back /= 2;
         }
-        long end = horizonAfter(back == wholeBack ? (long) STEPS_AFTER.getFirst() * stepSeconds : 0);
+        long end =
+                horizonAfter(back == wholeBack ? (long) STEPS_AFTER.getFirst() * stepSeconds : 0);
         Selection time = selection.during(start - back, end);
         Population population = Population.of(session, time, time.seconds());
         if (population.range().isSampled()) {
@@ -331,7 +364,8 @@ public final class Incidents {
         for (DetectedIncident detected : DetectedIncident.inFiltered(series, rangeEnd)) {
             // With a filter such as { status = error }, all selected requests fail at all times.
             // That is no incident, so skip those without a healthy time before them.
-            if (!detected.isFailing() && known.stream().noneMatch(one -> one.fault().covers(detected.fault()))) {
+            if (!detected.isFailing()
+                    && known.stream().noneMatch(one -> one.fault().covers(detected.fault()))) {
                 detections.add(detected);
             }
         }
@@ -365,8 +399,7 @@ public final class Incidents {
         SampleLimit limit = new SampleLimit(SAMPLED_BLOCKS, 0, true, _ -> false);
         Population sample = Population.of(session, before, limit, before.seconds());
         return mayConcernFilter(
-                detected,
-                reader.of(detected.series().grid(), sample.routes(stepSeconds)));
+                detected, reader.of(detected.series().grid(), sample.routes(stepSeconds)));
     }
 
     private static Stream<Anomaly> silencesOf(DetectedIncident detected) {
@@ -380,16 +413,22 @@ public final class Incidents {
                 > 0;
     }
 
-    private IncidentReport report(List<RatedIncident> found, Set<Detail> details) throws InterruptedException {
-        Map<RatedIncident, Optional<Incident>> described = describe(found.stream().sorted(WORST_FIRST).toList(), details);
+    private IncidentReport report(List<RatedIncident> found, Set<Detail> details)
+            throws InterruptedException {
+        Map<RatedIncident, Optional<Incident>> described =
+                describe(found.stream().sorted(WORST_FIRST).toList(), details);
         if (described.size() < found.size()) {
             warnings.add(
                     "These are the worst %d of %d incidents. Choose a shorter time to see all."
                             .formatted(described.size(), found.size()));
         }
         List<RatedIncident> listed =
-                described.keySet().stream().filter(one -> described.get(one).isPresent()).sorted(AS_LISTED).toList();
-        List<Incident> incidents = listed.stream().map(one -> described.get(one).orElseThrow()).toList();
+                described.keySet().stream()
+                        .filter(one -> described.get(one).isPresent())
+                        .sorted(AS_LISTED)
+                        .toList();
+        List<Incident> incidents =
+                listed.stream().map(one -> described.get(one).orElseThrow()).toList();
         Comparison first = incidents.isEmpty() ? null : incidents.getFirst().compared();
         ChangeReport changes =
                 details.contains(Detail.CHANGES) && first != null
@@ -403,11 +442,12 @@ public final class Incidents {
      * Describes incidents in the given order, until the request's jobs are used up. The result is
      * empty for an incident that affected none of the queried traces.
      */
-    private Map<RatedIncident, Optional<Incident>> describe(List<RatedIncident> worstFirst, Set<Detail> details)
-            throws InterruptedException {
+    private Map<RatedIncident, Optional<Incident>> describe(
+            List<RatedIncident> worstFirst, Set<Detail> details) throws InterruptedException {
         jobsOfDetection = session.queries().jobs();
         List<RatedIncident> chosen = worstFirst.stream().limit(MAX_INCIDENTS).toList();
-        List<RatedIncident> withAttributes = chosen.stream().sorted(AS_LISTED).limit(WITH_ATTRIBUTES).toList();
+        List<RatedIncident> withAttributes =
+                chosen.stream().sorted(AS_LISTED).limit(WITH_ATTRIBUTES).toList();
         Set<Detail> others = Sets.difference(details, Set.of(Detail.ATTRIBUTES));
         Map<RatedIncident, Optional<Incident>> described = new LinkedHashMap<>();
         for (RatedIncident one : chosen) {
@@ -416,7 +456,10 @@ public final class Incidents {
             }
             described.put(
                     one,
-                    describe(one, limitOf(one.detected(), chosen.size()), withAttributes.contains(one) ? details : others));
+                    describe(
+                            one,
+                            limitOf(one.detected(), chosen.size()),
+                            withAttributes.contains(one) ? details : others));
         }
         return described;
     }
@@ -432,12 +475,22 @@ public final class Incidents {
                 error ->
                         cause instanceof ErrorAnomaly
                                 && error.service().equals(subject.service())
-                                && (subject.operation().isEmpty() || error.operation().equals(subject.operation()));
+                                && (subject.operation().isEmpty()
+                                        || error.operation().equals(subject.operation()));
         boolean isCostly =
-                jobsOfDescribing() > MAX_UNSAMPLED_JOBS || detected.end() - detected.start() > MAX_UNSAMPLED_SECONDS;
+                jobsOfDescribing() > MAX_UNSAMPLED_JOBS
+                        || detected.end() - detected.start() > MAX_UNSAMPLED_SECONDS;
         return isLong || (isLarge && isCostly)
-                ? new SampleLimit(SAMPLED_BLOCKS, incidents <= MAX_WITH_NEIGHBOURS ? 2 * SAMPLED_BLOCKS : 0, true, focus)
-                : new SampleLimit(SampleLimit.COMPARED.blocks(), SampleLimit.COMPARED.neighbours(), false, focus);
+                ? new SampleLimit(
+                        SAMPLED_BLOCKS,
+                        incidents <= MAX_WITH_NEIGHBOURS ? 2 * SAMPLED_BLOCKS : 0,
+                        true,
+                        focus)
+                : new SampleLimit(
+                        SampleLimit.COMPARED.blocks(),
+                        SampleLimit.COMPARED.neighbours(),
+                        false,
+                        focus);
     }
 
     private Optional<Incident> describe(RatedIncident rated, SampleLimit limit, Set<Detail> details)
@@ -447,11 +500,15 @@ public final class Incidents {
             return Optional.empty();
         }
         Comparison times = one.isFailing() ? null : ComparedTimes.of(one, detections);
-        Optional<Incident> incident = new IncidentDescriber(rated, populationOf(one, selection, limit), details).incident(times);
+        Optional<Incident> incident =
+                new IncidentDescriber(rated, populationOf(one, selection, limit), details)
+                        .incident(times);
         if (incident.isEmpty() && silencing.contains(one)) {
             // A service that is down has no spans in the requests that fail because of it, so the
             // filter misses them. Use all traces instead.
-            return new IncidentDescriber(rated, populationOf(one, selection.everything(), limit), details).incident(times);
+            return new IncidentDescriber(
+                            rated, populationOf(one, selection.everything(), limit), details)
+                    .incident(times);
         }
         return incident;
     }
@@ -467,16 +524,24 @@ public final class Incidents {
                 detected.isFailing() && detected.isOngoing()
                         ? Math.max(detected.start(), selection.startSeconds())
                         : detected.start();
-        Selection time = traces.during(start, Math.max(start, detected.isOngoing() ? detected.end() : detected.end() - 1));
+        Selection time =
+                traces.during(
+                        start,
+                        Math.max(
+                                start, detected.isOngoing() ? detected.end() : detected.end() - 1));
         if (isFiltered(detected) && !traces.isEverything() && !detected.isSilence()) {
             return filtered.during(time.startSeconds(), time.endSeconds(), Stratum.Kind.ERROR);
         }
         // A filter makes counting slower, so the environment is tested only where it matters.
-        Selection own = time.isEverything() && detected.showsElsewhere() ? time.withQuery(detected.inEnvironment(time.query())) : time;
+        Selection own =
+                time.isEverything() && detected.showsElsewhere()
+                        ? time.withQuery(detected.inEnvironment(time.query()))
+                        : time;
         return Population.of(session, own, limit, time.seconds(), Stratum.Kind.ERROR);
     }
 
-    private ChangeReport compare(Comparison times, DetectedIncident detected, int incidents) throws InterruptedException {
+    private ChangeReport compare(Comparison times, DetectedIncident detected, int incidents)
+            throws InterruptedException {
         Selection current = selection.during(times.start(), times.end());
         Selection baseline = selection.during(times.baselineStart(), times.baselineEnd());
         return (isFiltered(detected)

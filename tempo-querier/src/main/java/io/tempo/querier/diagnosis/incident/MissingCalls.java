@@ -40,14 +40,20 @@ final class MissingCalls {
         double before = requests.between(first, delay.from()).requests();
         double inside = requests.between(delay.from(), delay.to()).requests();
         double least = MOST * delay.slow().requests();
-        return series.keysOf(subject.service(), key -> key.kind() == SeriesKey.Kind.CALLS && key.route().equals(subject.route()))
+        return series
+                .keysOf(
+                        subject.service(),
+                        key ->
+                                key.kind() == SeriesKey.Kind.CALLS
+                                        && key.route().equals(subject.route()))
                 .stream()
                 .filter(
                         key -> {
                             TimeSeries calls = series.sum(List.of(key));
                             RequestSums usual = calls.between(first, delay.from());
                             double made = calls.between(delay.from(), delay.to()).calls();
-                            return usual.requests() >= ALWAYS * before && usual.calls() / before * inside - made >= least;
+                            return usual.requests() >= ALWAYS * before
+                                    && usual.calls() / before * inside - made >= least;
                         })
                 .map(graph::suspectOf)
                 .filter(node -> !node.equals(CallGraph.service(subject.service())))
@@ -63,17 +69,23 @@ final class MissingCalls {
      *
      * @param scale the caller's requests during the delay, divided by those of the baseline
      */
-    private static String routeOf(CallGraph.Node callee, DelayAnomaly delay, SeriesSet series, double scale) {
+    private static String routeOf(
+            CallGraph.Node callee, DelayAnomaly delay, SeriesSet series, double scale) {
         ToDoubleFunction<SeriesKey> lost =
                 key -> {
                     TimeSeries requests = series.sum(List.of(key));
-                    return scale * requests.between(delay.from() - TimeGrid.USUAL, delay.from()).requests()
+                    return scale
+                                    * requests.between(delay.from() - TimeGrid.USUAL, delay.from())
+                                            .requests()
                             - requests.between(delay.from(), delay.to()).requests();
                 };
         List<SeriesKey> routes =
                 series.keysOf(
                         callee.name(),
-                        key -> key.kind().isTraffic() && lost.applyAsDouble(key) >= MOST * delay.slow().requests());
+                        key ->
+                                key.kind().isTraffic()
+                                        && lost.applyAsDouble(key)
+                                                >= MOST * delay.slow().requests());
         return routes.size() == 1 ? routes.getFirst().route() : "";
     }
 }

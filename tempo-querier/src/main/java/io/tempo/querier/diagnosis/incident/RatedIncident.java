@@ -101,12 +101,14 @@ record RatedIncident(
 
     /**
      * Returns whether a later incident only repeats this one within its time. It is listed by
-     * itself if it is the worsening that makes the fault severe.
+     * itself if it is a much later worsening that makes the fault severe.
      */
     private boolean includes(RatedIncident later) {
         return detected.contains(later.detected)
                 && severity().isAtLeast(later.severity())
-                && rating.second() <= later.detected.start();
+                && (rating.second() <= later.detected.start()
+                        || Fault.isOneLevel(
+                                detected.fault().worst(), later.detected.fault().worst()));
     }
 
     /** Returns whether this is a harmless silence that also began at this time the day before. */

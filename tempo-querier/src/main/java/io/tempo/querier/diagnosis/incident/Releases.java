@@ -59,7 +59,9 @@ final class Releases {
     /** Returns the first step that begins at least so many fine steps after an anomaly's start. */
     private static int after(Anomaly anomaly, int fineSteps) {
         TimeGrid grid = anomaly.period().grid();
-        return grid.stepOf(anomaly.period().startSecond() + (long) fineSteps * grid.stepSeconds() - 1) + 1;
+        return grid.stepOf(
+                        anomaly.period().startSecond() + (long) fineSteps * grid.stepSeconds() - 1)
+                + 1;
     }
 
     private static Optional<IncidentReport.Release> ifNew(
@@ -82,7 +84,8 @@ final class Releases {
             if (own.stored(step, step + 1) > 0) {
                 first = step;
             } else if (step < anomaly.from()
-                    && series.grid().seconds(step, first) >= (long) TimeGrid.SLICE * series.grid().stepSeconds()
+                    && series.grid().seconds(step, first)
+                            >= (long) TimeGrid.SLICE * series.grid().stepSeconds()
                     && others.stored(step, first) > 0) {
                 break;
             }

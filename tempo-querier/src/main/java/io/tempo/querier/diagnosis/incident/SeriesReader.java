@@ -62,20 +62,27 @@ final class SeriesReader {
 
     private SeriesList routes(long start, long end, int step) throws InterruptedException {
         long first = Math.max(0, start);
-        long last = Math.min(end - 1, Math.max(rangeEnd, session.now().getEpochSecond() - RECENT_SECONDS));
+        long last =
+                Math.min(
+                        end - 1,
+                        Math.max(rangeEnd, session.now().getEpochSecond() - RECENT_SECONDS));
         return session.routes(Selection.of("", first, Math.max(first, last)), step);
     }
 
     /** Returns the day before each of some incidents, which is read on first use. */
     SeverityRules.History historyBefore(List<DetectedIncident> incidents) {
-        LongSummaryStatistics starts = incidents.stream().mapToLong(DetectedIncident::start).summaryStatistics();
+        LongSummaryStatistics starts =
+                incidents.stream().mapToLong(DetectedIncident::start).summaryStatistics();
         return new SeverityRules.History() {
             private SeriesSet series;
 
             @Override
             public SeriesSet series() throws InterruptedException {
                 if (series == null) {
-                    series = history(Math.max(0, starts.getMin() - SeverityRules.HISTORY_SECONDS), starts.getMax());
+                    series =
+                            history(
+                                    Math.max(0, starts.getMin() - SeverityRules.HISTORY_SECONDS),
+                                    starts.getMax());
                 }
                 return series;
             }
@@ -88,7 +95,10 @@ final class SeriesReader {
         if (!isSmall && start >= searched.grid().firstSecond()) {
             return searched;
         }
-        int step = isSmall ? HISTORY_STEP_SECONDS : TimeGrid.summedStepFor(Math.max(stepSeconds, TimeGrid.COARSE_SECONDS));
+        int step =
+                isSmall
+                        ? HISTORY_STEP_SECONDS
+                        : TimeGrid.summedStepFor(Math.max(stepSeconds, TimeGrid.COARSE_SECONDS));
         TimeGrid grid = TimeGrid.covering(start, end, step);
         return of(grid, routes(grid.firstSecond(), grid.second(grid.steps()), step));
     }

@@ -67,10 +67,15 @@ final class SeverityRules {
 
     private static final int CLEARLY_WORSE = 2;
 
-    /** Counts are lowered by this many standard deviations, so that chance at night means little. */
+    /**
+     * Counts are lowered by this many standard deviations, so that chance at night means little.
+     */
     private static final double DEVIATIONS = 1.5;
 
     private static final int SILENT_SECONDS = 180;
+
+    /** A service that pauses for so long runs on demand, and may be silent for any time. */
+    private static final int IDLE_SECONDS = 3 * TimeGrid.HOUR_SECONDS;
 
     /** A consumer may pause for less than this while messages are sent, as when it is restarted. */
     private static final int BACKLOG_SECONDS = 300;
@@ -157,7 +162,11 @@ final class SeverityRules {
         if (silence.period().seconds() < SILENT_SECONDS) {
             return OptionalInt.empty();
         }
-        double needed = Math.max(SILENT_SECONDS, CLEARLY_WORSE * longestPause(silence));
+        double pause = longestPause(silence);
+        double needed =
+                pause > IDLE_SECONDS
+                        ? Double.POSITIVE_INFINITY
+                        : Math.max(SILENT_SECONDS, CLEARLY_WORSE * pause);
         for (int step = silence.from() + 1; step <= silence.to(); step++) {
             long lasted = silence.period().grid().seconds(silence.from(), step);
             if (lasted >= needed
@@ -295,8 +304,8 @@ final class SeverityRules {
             long start = incident.start();
             int window = rule.windowSeconds();
             if (rule.reference == Reference.DAY_BEFORE) {
-                // Earlier occurrences of the same fault are not normal.
-                long last = recent.isEmpty() ? start : recent.getFirst().start();
+                // Earlier occurrences are not normal, nor is the time in which a fault crept in.
+                long last = (recent.isEmpty() ? start : recent.getFirst().start()) - 2L * window;
                 return worstOfDay.computeIfAbsent(
                         List.of(window, bucket),
                         _ -> worst(start - HISTORY_SECONDS, last, window, bucket));

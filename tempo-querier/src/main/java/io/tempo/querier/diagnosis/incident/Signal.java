@@ -31,6 +31,9 @@ interface Signal {
      */
     Limits limitsAt(int step);
 
+    /** Returns whether a time with this share of bad requests would distort a later baseline. */
+    boolean distortsBaseline(double share);
+
     /**
      * Fixed thresholds that divide requests into normal ones and "bad" ones, which failed or were
      * slow. Ranges of steps include {@code from} and exclude {@code to}.

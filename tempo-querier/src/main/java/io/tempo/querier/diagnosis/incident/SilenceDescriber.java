@@ -13,18 +13,24 @@ final class SilenceDescriber {
 
     private SilenceDescriber() {}
 
-    static Findings describe(DetectedIncident detected, SilenceAnomaly cause, IncidentText wording) {
+    static Findings describe(
+            DetectedIncident detected, SilenceAnomaly cause, IncidentText wording) {
         SeriesSet series = detected.series();
         Fault fault = detected.fault();
         // Ignore the first and the last time step, in which traffic had stopped for only part of
         // the time.
-        boolean isTotal = series.sum(cause.buckets().keySet()).stored(cause.from() + 1, cause.to() - 1) == 0;
+        boolean isTotal =
+                series.sum(cause.buckets().keySet()).stored(cause.from() + 1, cause.to() - 1) == 0;
         String service = cause.subject().service();
         SeriesKey busiest =
                 Collections.max(
                         cause.buckets().keySet(),
                         Comparator.comparingDouble(
-                                key -> series.sum(List.of(key)).stored(cause.from() - TimeGrid.USUAL, cause.from())));
+                                key ->
+                                        series.sum(List.of(key))
+                                                .stored(
+                                                        cause.from() - TimeGrid.USUAL,
+                                                        cause.from())));
         String operation = service.isEmpty() ? "" : busiest.route();
         String query =
                 service.isEmpty()

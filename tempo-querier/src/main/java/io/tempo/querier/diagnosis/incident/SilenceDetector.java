@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
@@ -54,7 +55,7 @@ final class SilenceDetector {
     private static final int UNUSUAL_PAUSES = 2;
 
     private final SeriesSet series;
- private final TimeGrid grid;
+    private final TimeGrid grid;
     private final CallGraph graph;
     private final int steps;
     private final List<Anomaly> found = new ArrayList<>();
@@ -65,7 +66,8 @@ final class SilenceDetector {
      * for a consumer, to the messages that were sent to it.
      */
     private record Traffic(
-            boolean isOfAllServices, SeriesKey subject,
+            boolean isOfAllServices,
+            SeriesKey subject,
             List<SeriesKey> keys,
             TimeSeries requests,
             Exposure exposure) {}
@@ -82,7 +84,7 @@ final class SilenceDetector {
     private SilenceDetector(SeriesSet series, CallGraph graph, int steps) {
         this.graph = graph;
         this.series = series;
- this.grid = series.grid();
+        this.grid = series.grid();
         this.steps = steps;
     }
 
@@ -96,7 +98,8 @@ final class SilenceDetector {
         if (series.services().size() > 1) {
             search.add(
                     new Traffic(
-                            true, SeriesKey.of("", "", SeriesKey.Kind.REQUESTS),
+                            true,
+                            SeriesKey.of("", "", SeriesKey.Kind.REQUESTS),
                             series.keys().stream().filter(key -> key.kind().isTraffic()).toList(),
                             series.allRequests(),
                             series.grid()::seconds));
@@ -107,7 +110,12 @@ final class SilenceDetector {
                 (from, to) -> {
                     long seconds = search.grid.seconds(from, to);
                     for (Anomaly one : blackouts) {
-                        seconds -= Math.max(0, search.grid.seconds(Math.max(from, one.from()), Math.min(to, one.to())));
+                        seconds -=
+                                Math.max(
+                                        0,
+                                        search.grid.seconds(
+                                                Math.max(from, one.from()),
+                                                Math.min(to, one.to())));
                     }
                     return (double) seconds;
                 };
@@ -157,7 +165,11 @@ final class SilenceDetector {
 
     private void add(Traffic traffic) {
         for (int step = 1; step < steps; step++) {
-            if (traffic.requests.stored(step - 1, step) > 0 && perSecond(traffic.requests, step, step + LEAST_STEPS) <= 2 * SILENT_SHARE * perSecond(traffic.requests, step - LEAST_STEPS, step)) {
+            if (traffic.requests.stored(step - 1, step) > 0
+                    && perSecond(traffic.requests, step, step + LEAST_STEPS)
+                            <= 2
+                                    * SILENT_SHARE
+                                    * perSecond(traffic.requests, step - LEAST_STEPS, step)) {
                 Optional<Anomaly> silence = from(step, traffic);
                 silence.ifPresent(found::add);
                 step = silence.map(Anomaly::to).orElse(step);
@@ -199,12 +211,16 @@ final class SilenceDetector {
                 to = end;
             }
         }
+        OptionalInt resumed = resumption(requests, from, to);
+        to = resumed.orElse(to);
         RequestSums came = requests.between(from, to);
         double expected = rate * exposure.between(from, to);
         int sudden =
                 Math.min(
                         to,
-                        Math.max(from + LEAST_STEPS, grid.stepOf(grid.second(from) + SUDDEN_SECONDS)));
+                        Math.max(
+                                from + LEAST_STEPS,
+                                grid.stepOf(grid.second(from) + SUDDEN_SECONDS)));
         if (to - from < LEAST_STEPS
                 || came.requests() > SILENT_SHARE * expected
                 || (traffic.isOfAllServices && anyGoesOn(first, from, sudden))
@@ -217,21 +233,51 @@ final class SilenceDetector {
             return Optional.empty();
         }
         double perStep = perSecond(requests, first, from) * grid.stepSeconds();
-        boolean isOver = to < steps && requests.stored(to, steps) > 0 && lead < best - LEAST_MISSING / 4;
+        boolean isOver =
+                resumed.isPresent()
+                        || (to < steps
+                                && requests.stored(to, steps) > 0
+                                && lead < best - LEAST_MISSING / 4);
         // The time before the first request of a new consumer says nothing about its usual rate.
         long activeSeconds = grid.seconds(firstStepBefore(from, requests), from);
         boolean isLong = grid.seconds(from, to) >= (long) LONG_STEPS * grid.stepSeconds();
         return Optional.of(
                 new SilenceAnomaly(
                         traffic.subject,
-                        new Period(grid, from, to, isOver, (int) Math.min(TimeGrid.SLICE, 3 / perStep)),
+                        new Period(
+                                grid,
+                                from,
+                                to,
+                                isOver,
+                                (int) Math.min(TimeGrid.SLICE, 3 / perStep)),
                         Maps.toMap(traffic.keys, _ -> 0),
-                        !isLeftAlone(traffic, first, from, to) || (isLong && came.requests() <= expected / 50),
+                        !isLeftAlone(traffic, first, from, to)
+                                || (isLong && came.requests() <= expected / 50),
                         traffic.isOfAllServices,
                         usual.requests() / (double) activeSeconds,
                         expected,
                         came,
                         step -> exposure.between(from, step)));
+    }
+
+    /**
+     * Finds the step in which traffic returns after a silence of over an hour. Its former rate says
+     * little by then, since it may be night. So it is compared with the silence itself.
+     */
+    private OptionalInt resumption(TimeSeries requests, int from, int to) {
+        return IntStream.range(grid.stepOf(grid.second(from) + grid.usualSeconds()), to)
+                .filter(
+                        step -> {
+                            int end =
+                                    Math.max(
+                                            step + 1,
+                                            grid.stepOf(grid.second(step) + SUDDEN_SECONDS));
+                            return requests.stored(step, step + 1) > 0
+                                    && requests.stored(step, end) >= LEAST_MISSING
+                                    && perSecond(requests, from + 1, step)
+                                            < SILENT_SHARE * perSecond(requests, step, end);
+                        })
+                .findFirst();
     }
 
     /** Returns whether the same traffic also stopped at about the same time on the day before. */
@@ -240,8 +286,10 @@ final class SilenceDetector {
         long start = silence.period().startSecond() - TimeGrid.DAY_SECONDS;
         long margin = Math.max(TimeGrid.COARSE_SECONDS, 2L * silence.period().grid().stepSeconds());
         TimeSeries requests = history.sum(silence.buckets().keySet());
-        double before = requests.stored(grid.stepOf(start - 3 * margin), grid.stepOf(start - margin));
-        double after = requests.stored(grid.stepOf(start + margin), grid.stepOf(start + 3 * margin));
+        double before =
+                requests.stored(grid.stepOf(start - 3 * margin), grid.stepOf(start - margin));
+        double after =
+                requests.stored(grid.stepOf(start + margin), grid.stepOf(start + 3 * margin));
         return before >= LEAST_MISSING && after <= SILENT_SHARE * before;
     }
 
@@ -255,7 +303,11 @@ final class SilenceDetector {
                 .map(service -> series.requestsTo(service, ""))
                 .anyMatch(
                         one ->
-                                one.stored(from + 1, to) > 2 * SILENT_SHARE * perSecond(one, first, from) * (double) grid.seconds(from, to));
+                                one.stored(from + 1, to)
+                                        > 2
+                                                * SILENT_SHARE
+                                                * perSecond(one, first, from)
+                                                * (double) grid.seconds(from, to));
     }
 
     /**
@@ -276,7 +328,8 @@ final class SilenceDetector {
         double usual = calls.between(first, from).calls();
         return traffic.subject.kind() == SeriesKey.Kind.REQUESTS
                 && usual >= traffic.requests.between(first, from).requests() / 2
-                && calls.between(from, to).calls() / (double) grid.seconds(from, to) < usual / (double) grid.seconds(first, from) / 2;
+                && calls.between(from, to).calls() / (double) grid.seconds(from, to)
+                        < usual / (double) grid.seconds(first, from) / 2;
     }
 
     /**
@@ -325,7 +378,7 @@ final class SilenceDetector {
      * before {@code step}, or later if there were no {@code requests} until then.
      */
     private int firstStepBefore(int step, TimeSeries requests) {
- int first = Math.max(0, grid.stepBefore(step, grid.usualSeconds()));
+        int first = Math.max(0, grid.stepBefore(step, grid.usualSeconds()));
         while (requests.stored(first, first + 1) == 0 && first < step - 1) {
             first++;
         }
@@ -334,8 +387,8 @@ final class SilenceDetector {
 
     /**
      * Returns a cautious estimate of the usual request rate from step {@code first} to {@code end},
-     * per second or per message sent. It is the lowest of the rate at the start, the median
-     * rate, and the rate at the end. So a batch job that began in between has the rate 0.
+     * per second or per message sent. It is the lowest of the rate at the start, the median rate,
+     * and the rate at the end. So a batch job that began in between has the rate 0.
      */
     private static double rate(Traffic traffic, int first, int end) {
         int length = Math.clamp((end - first) / 8, 1, TimeGrid.SLICE);

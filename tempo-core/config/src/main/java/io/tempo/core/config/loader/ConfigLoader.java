@@ -228,7 +228,7 @@ public final class ConfigLoader {
         Position position = Position.flag(setting.flag());
         String text = setting.value();
         return switch (setting.leaf().type()) {
-            case STRING, SECRET, CSV, HOSTS, PROMDURATION, BYTESIZE, SIZE, TIME ->
+            case STRING, SECRET, CSV, HOSTS, URLS, PROMDURATION, BYTESIZE, SIZE, TIME ->
                     new YamlNode.Scalar(position, text, false);
             case INT, UINT, FLOAT, DURATION -> {
                 if (text.isEmpty()) {

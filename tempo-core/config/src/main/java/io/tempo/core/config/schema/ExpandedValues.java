@@ -87,7 +87,7 @@ public final class ExpandedValues {
         return switch (type) {
             case STRING, SECRET, CSV, ANY, NAMED -> text;
             case SCALAR -> new YamlNode.Scalar(s.position(), s.text(), true);
-            case HOSTS -> yamlOr(s, text) instanceof YamlNode.Sequence hosts ? hosts : text;
+            case HOSTS, URLS -> yamlOr(s, text) instanceof YamlNode.Sequence hosts ? hosts : text;
             case BOOL,
                     INT,
                     UINT,

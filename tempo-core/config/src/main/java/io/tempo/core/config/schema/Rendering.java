@@ -161,7 +161,7 @@ public final class Rendering {
             case Double d when type == ValueType.SCALAR -> Double.toString(d);
             case Double d -> decimal(d);
             case String s
-                    when (type == ValueType.SECRET || type == ValueType.SECRETMAP)
+                    when (type == ValueType.SECRET || type == ValueType.SECRETMAP || type == ValueType.URLS)
                             && !s.isEmpty() ->
                     Secret.MASK;
             // Keys that are not supported may hold credentials, such as azuread and kerberos.

@@ -65,7 +65,7 @@ public sealed interface SchemaNode {
                 case STRING, SECRET -> "";
                 case DURATION, PROMDURATION -> java.time.Duration.ZERO;
                 case TIME, SCALAR, ANY, NAMED -> null;
-                case CSV, HOSTS, STRINGS, REGEXES, INTS, FLOATS -> List.of();
+                case CSV, HOSTS, URLS, STRINGS, REGEXES, INTS, FLOATS -> List.of();
                 case STRMAP, SECRETMAP, BOOLMAP, INTSMAP -> Map.of();
             };
         }

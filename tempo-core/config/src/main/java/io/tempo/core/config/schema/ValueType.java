@@ -24,6 +24,8 @@ public enum ValueType {
     CSV("text, its parts separated by commas"),
     /** A list, or comma-separated text. */
     HOSTS("a list of host:port, or one text with commas"),
+    /** A list, or URLs with commas between them. They may contain passwords. */
+    URLS("a URL, or a list of URLs"),
     STRINGS("a list of text"),
     REGEXES("a list of regular expressions"),
     INTS("a list of integers"),

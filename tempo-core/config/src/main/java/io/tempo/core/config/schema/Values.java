@@ -56,6 +56,10 @@ public final class Values {
                     node instanceof YamlNode.Scalar
                             ? csv(string(type, node))
                             : list(type, node, item -> string(ValueType.STRING, item));
+            case URLS ->
+                    node instanceof YamlNode.Scalar
+                            ? urls(string(type, node))
+                            : list(type, node, item -> string(ValueType.STRING, item));
             case STRINGS -> list(type, node, item -> string(ValueType.STRING, item));
             case REGEXES -> list(type, node, Values::regex);
             case INTS -> list(type, node, item -> integer(ValueType.INT, item));
@@ -67,6 +71,11 @@ public final class Values {
             case ANY -> any(node);
             case NAMED -> node instanceof YamlNode.Scalar s && s.isNull() ? Map.of() : any(node);
         };
+    }
+
+    /** Splits only before a scheme, since a password may contain a comma. */
+    private static List<String> urls(String text) {
+        return text.isBlank() ? List.of() : List.of(text.split(",\\s*(?=\\w+://)", -1));
     }
 
     private interface Reader {

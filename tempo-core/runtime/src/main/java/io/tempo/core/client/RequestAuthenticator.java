@@ -1,13 +1,11 @@
-package io.tempo.metricsgen.remotewrite;
+package io.tempo.core.client;
 
 import com.linecorp.armeria.common.HttpHeadersBuilder;
-
-import io.tempo.core.client.ReceiverUrl;
 
 import java.io.IOException;
 
 /** Authenticates the requests to one receiver. Thread-safe. */
-interface RequestAuthenticator extends AutoCloseable {
+public interface RequestAuthenticator extends AutoCloseable {
 
     /**
      * Sets the headers for one attempt.

@@ -1,4 +1,4 @@
-package io.tempo.metricsgen.remotewrite;
+package io.tempo.core.client;
 
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,8 +10,6 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.QueryParamsBuilder;
 
-import io.tempo.core.client.HttpPoster;
-import io.tempo.core.client.ReceiverUrl;
 import io.tempo.core.config.RemoteWriteConfig;
 import io.tempo.core.json.Json;
 

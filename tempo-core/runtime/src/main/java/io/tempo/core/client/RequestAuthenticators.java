@@ -1,8 +1,8 @@
-package io.tempo.metricsgen.remotewrite;
+package io.tempo.core.client;
 
 import com.linecorp.armeria.common.HttpHeaderNames;
 
-import io.tempo.core.config.RemoteWriteConfig;
+import io.tempo.core.config.HttpClientSettings;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.files.FileFailure;
 
@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -19,7 +20,7 @@ import java.util.Optional;
  * Chooses a receiver's {@link RequestAuthenticator}. Files are read for each request, so that a
  * secret can be replaced while the process runs.
  */
-final class RequestAuthenticators {
+public final class RequestAuthenticators {
 
     /** Gives the header's value. */
     @FunctionalInterface
@@ -34,9 +35,16 @@ final class RequestAuthenticators {
      *
      * @param key of the receiver, for errors
      * @param urlUser user and password of the URL, used if no other method is configured
+     * @param timeout of a request for an OAuth 2.0 token
+     * @param sigv4 the signer, if the receiver has that key and it is set
      * @throws IOException if more than one method is configured, or a file cannot be read
      */
-    static RequestAuthenticator of(String key, RemoteWriteConfig config, Optional<String> urlUser)
+    public static RequestAuthenticator of(
+            String key,
+            HttpClientSettings config,
+            Optional<String> urlUser,
+            Duration timeout,
+            Optional<RequestAuthenticator> sigv4)
             throws IOException {
         List<Source> sources = new ArrayList<>();
         config.basicAuth()
@@ -70,18 +78,17 @@ final class RequestAuthenticators {
                                             own.credentialsFile());
                             sources.add(() -> own.type() + " " + text.get());
                         });
-        if (sources.size() + config.oauth2().stream().count() + config.sigv4().stream().count()
-                > 1) {
+        if (sources.size() + config.oauth2().stream().count() + sigv4.stream().count() > 1) {
             throw new IOException(
                     key
                             + ": expected only one of basic_auth, bearer_token, bearer_token_file"
                             + ", authorization, oauth2 and sigv4");
         }
         if (config.oauth2().isPresent()) {
-            return new OAuth2Tokens(key + ".oauth2", config.oauth2().get(), config.remoteTimeout());
+            return new OAuth2Tokens(key + ".oauth2", config.oauth2().get(), timeout);
         }
-        if (config.sigv4().isPresent()) {
-            return new SigV4Signer(key + ".sigv4", config.sigv4().get());
+        if (sigv4.isPresent()) {
+            return sigv4.get();
         }
         if (sources.isEmpty()) {
             urlUser.ifPresent(user -> sources.add(() -> basic(user)));

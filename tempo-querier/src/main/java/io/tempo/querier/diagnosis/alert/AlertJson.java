@@ -1,0 +1,163 @@
+package io.tempo.querier.diagnosis.alert;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.querier.diagnosis.incident.FaultState;
+import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/** Writes alerts in the form of Alertmanager's API v2. Thread-safe. */
+final class AlertJson {
+
+    private static final Pattern LABEL_NAME = Pattern.compile("[a-zA-Z_][a-zA-Z0-9_]*");
+    private static final Pattern INVISIBLE =
+            Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\s]+");
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("HH:mm 'UTC'").withZone(ZoneOffset.UTC);
+    private static final int MAX_MESSAGE = 200;
+
+    private final Map<String, String> externalLabels;
+    private final Supplier<Optional<IncidentLinks>> links;
+
+    /**
+     * Creates a writer.
+     *
+     * @throws IOException if Alertmanager would refuse the name of an external label
+     */
+    AlertJson(Map<String, String> externalLabels, Supplier<Optional<IncidentLinks>> links)
+            throws IOException {
+        for (String name : externalLabels.keySet()) {
+            if (!LABEL_NAME.matcher(name).matches()) {
+                throw new IOException(
+                        "alertmanager.external_labels: expected a name of letters, digits and"
+                                + " underscores, such as cluster, found "
+                                + name);
+            }
+        }
+        this.externalLabels = externalLabels;
+        this.links = links;
+    }
+
+    byte[] write(List<Alert> alerts) {
+        ArrayNode body = JsonNodeFactory.instance.arrayNode();
+        Optional<IncidentLinks> ui = links.get();
+        for (Alert alert : alerts) {
+            ObjectNode json = body.addObject();
+            writeLabels(alert.labels(), json.putObject("labels"));
+            ObjectNode annotations =
+                    json.putObject("annotations")
+                            .put("summary", plain(summary(alert.latest())))
+                            .put("description", plain(description(alert)));
+            json.put("startsAt", alert.startsAt().toString())
+                    .put("endsAt", alert.endsAt().toString());
+            if (ui.isPresent()) {
+                String link = ui.get().to(alert.labels().tenant(), alert.latest().id());
+                annotations.put("link", link);
+                json.put("generatorURL", link);
+            }
+        }
+        return body.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private void writeLabels(Alert.Labels labels, ObjectNode json) {
+        externalLabels.forEach(json::put);
+        json.put("alertname", "TempoIncident")
+                .put("tenant", labels.tenant().value())
+                .put("severity", labels.severity().word())
+                .put("kind", labels.kind().word());
+        putUnlessEmpty(json, "environment", labels.environment());
+        putUnlessEmpty(json, "service", labels.culprit().service());
+        // Unlike the others, this name may come from a user, as the host of a webhook does.
+        putUnlessEmpty(json, "dependency", plain(labels.culprit().dependency()));
+    }
+
+    private static void putUnlessEmpty(ObjectNode json, String name, String value) {
+        if (!value.isEmpty()) {
+            json.put(name, value);
+        }
+    }
+
+    private static String summary(FaultState fault) {
+        if (fault.incident().isEmpty()) {
+            String culprit = fault.culprit().service() + fault.culprit().dependency();
+            return (culprit.isEmpty() ? "Every service" : culprit)
+                    + switch (fault.kind()) {
+                        case ERRORS, FAILING -> " has errors";
+                        case SLOWER -> " is slow";
+                        case MORE_CALLS -> " makes more calls";
+                        case FEWER_CALLS -> " is silent";
+                    };
+        }
+        Incident incident = fault.incident().get();
+        String title = incident.description().title();
+        String message =
+                incident.cause() == null || title.endsWith("”")
+                        ? ""
+                        : incident.cause().message().strip();
+        if (message.codePointCount(0, message.length()) > MAX_MESSAGE) {
+            message = message.substring(0, message.offsetByCodePoints(0, MAX_MESSAGE)) + "…";
+        }
+        return message.isEmpty() ? title : title + ": “" + message + "”";
+    }
+
+    private static String description(Alert alert) {
+        FaultState fault = alert.latest();
+        List<String> sentences = new ArrayList<>();
+        sentences.add(fault.incident().map(one -> one.description().text()).orElse(summary(fault)));
+        fault.incident()
+                .map(Incident::release)
+                .ifPresent(release -> sentences.add("It began with release " + release.version()));
+        if (fault.occurrences() > 1) {
+            sentences.add(fault.occurrences() + " times since " + time(fault.since()));
+        }
+        status(alert).ifPresent(sentences::add);
+        return String.join(". ", sentences) + ".";
+    }
+
+    private static Optional<String> status(Alert alert) {
+        String end = time(alert.latest().end());
+        if (alert.isLost()) {
+            return Optional.of("It was last detected at " + end + ", and no recovery was seen");
+        }
+        return Optional.ofNullable(
+                switch (alert.latest().phase()) {
+                    case ONGOING -> null;
+                    case WITHOUT_TRAFFIC ->
+                            "Since " + end + " there were too few requests to show a recovery";
+                    case RECOVERED -> "Recovered at " + end;
+                    case BASELINE -> "It has not recovered: after a day, this is the new baseline";
+                });
+    }
+
+    private static String time(Instant instant) {
+        return TIME.format(instant);
+    }
+
+    /**
+     * Replaces what chat systems take for mentions, links and code by similar characters.
+     * Alertmanager passes text on to them unescaped.
+     */
+    private static String plain(String text) {
+        return INVISIBLE
+                .matcher(text)
+                .replaceAll(" ")
+                .replace('<', '‹')
+                .replace('>', '›')
+                .replace('@', '＠')
+                .replace('`', '\'')
+                .replace("](", "] (");
+    }
+}

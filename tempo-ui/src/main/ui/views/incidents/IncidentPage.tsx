@@ -1,0 +1,136 @@
+import { useEffect, useMemo, useState } from 'preact/hooks';
+
+import { incidentWithId, type Incident, type IncidentChart } from '../../api/incidents';
+import type { Unit } from '../../api/metrics';
+import { tracesOf } from '../../api/search';
+import { visible } from '../../api/values';
+import { Chart } from '../../parts/Chart';
+import { factsOf, titleOf } from '../../parts/IncidentLines';
+import { changesLink, rangeOfIncident } from '../../parts/incidents';
+import { Loading, Problem, Warnings } from '../../parts/Parts';
+import { stagesOf } from '../../query/stages';
+import { useAnswer } from '../../state/answer';
+import { pause } from '../../state/clock';
+import type { Range } from '../../state/range';
+import { linkTo, show, type View } from '../../state/url';
+import { ErrorDetails } from '../errors/ErrorDetails';
+import { newestFirst, Results } from '../search/Results';
+import { withKnown } from '../search/useSearch';
+
+const AGAIN_MILLIS = 30_000;
+/** The page keeps loading for this long after the end, since the fault may return. */
+const WATCHED_MILLIS = 15 * 60_000;
+const TRACES = 20;
+/** A silence has no traces of its own, so those of so many seconds before it are listed. */
+const BEFORE_SILENCE = 900;
+
+const UNITS: Record<IncidentChart['unit'], [Unit, factor: number]> = {
+  share: ['share', 1],
+  ms: ['seconds', 0.001],
+  calls: ['count', 1],
+  perMinute: ['count', 1],
+};
+
+/** One incident: its figure up to now, its root cause, and its traces. An alert's link leads here. */
+export function IncidentPage({ view }: { view: View }) {
+  const [loads, setLoads] = useState(0);
+  const { value, failure } = useAnswer(
+    (signal) => incidentWithId(view.incident!, stagesOf(view.q ?? '').spans, signal),
+    [view.q, view.tenant, loads],
+    { inBackground: loads > 0 },
+  );
+  const incident = value?.incidents[0];
+  useEffect(() => {
+    let isShown = true;
+    if (incident) {
+      document.title = `${visible(titleOf(incident))} – tempo`;
+      if (incident.ongoing || Date.now() - incident.endUnixMs < WATCHED_MILLIS) {
+        void pause(AGAIN_MILLIS).then(() => isShown && setLoads((n) => n + 1));
+      }
+    }
+    return () => {
+      isShown = false;
+    };
+  }, [incident]);
+  if (!incident) {
+    return failure === undefined ? <Loading text="Looking for the incident …" /> : <Problem failure={failure} />;
+  }
+  const { cause, example, severity } = incident;
+  const range = rangeOfIncident(incident, incident.chart!.startUnixMs / 1000);
+  const during = { start: String(range.start), end: String(range.end) };
+  return (
+    <article class="incident-page">
+      <header>
+        <h2>
+          <span class={`severity ${severity}`}>{severity}</span> {visible(titleOf(incident))}
+        </h2>
+        <p class="hint">{visible(factsOf(incident).join(' · '))}</p>
+        <p>{visible(`${incident.harm} · ${incident.figure}`)}</p>
+        {incident.consequences.map((text) => (
+          <p class="hint">{visible(text)}</p>
+        ))}
+        <p class="hint">
+          <a href={changesLink(incident, during)}>What changed</a>
+          {!cause && example && (
+            <>
+              {' · '}
+              <a href={linkTo({ p: 'trace', id: example.traceID, span: example.spanID })}>An example</a>
+            </>
+          )}
+        </p>
+      </header>
+      <Warnings texts={value.warnings} />
+      <Figure incident={incident} />
+      {cause && (
+        <section class="open-incident" aria-label="Root cause">
+          <ErrorDetails id={cause.group} example={example ?? undefined} query="" range={range} view={during} />
+        </section>
+      )}
+      <Traces incident={incident} during={range} />
+    </article>
+  );
+}
+
+function Figure({ incident: { chart, cause, affectedQuery } }: { incident: Incident }) {
+  const { title, startUnixMs, stepMs, values } = chart!;
+  const [unit, factor] = UNITS[chart!.unit];
+  const range = useMemo(
+    () => ({ start: startUnixMs / 1000, end: (startUnixMs + values.length * stepMs) / 1000 }),
+    [chart],
+  );
+  const samples = values.flatMap((value, i) =>
+    value === null ? [] : [{ timestampMs: String(startUnixMs + (i + 1) * stepMs), value: value * factor }],
+  );
+  return (
+    <Chart
+      series={[{ samples }]}
+      range={range}
+      unit={unit}
+      title={visible(title)}
+      bad={cause !== null}
+      height={160}
+      onZoom={({ start, end }) => show({ q: affectedQuery, start: String(start), end: String(end) })}
+    />
+  );
+}
+
+function Traces({ incident, during }: { incident: Incident; during: Range }) {
+  const isSilence = incident.kind === 'fewer_calls';
+  const range = isSilence ? { start: during.start - BEFORE_SILENCE, end: during.end } : during;
+  const search = { q: incident.affectedQuery, start: String(range.start), end: String(range.end) };
+  const { value: traces, failure } = useAnswer(
+    (signal) => tracesOf({ query: withKnown(`${search.q} with (most_recent=true)`), range, limit: TRACES }, signal),
+    [search.q, range.start, range.end],
+    { inBackground: true },
+  );
+  return (
+    <section class="own-traces">
+      <h3>
+        {isSilence ? 'The last traces' : 'Its newest traces'} <a href={linkTo(search)}>Search all</a>
+      </h3>
+      {failure !== undefined && <Problem failure={failure} />}
+      {!traces && failure === undefined && <Loading text="Searching …" />}
+      {traces && <Results traces={newestFirst(traces)} view={search} />}
+    </section>
+  );
+}

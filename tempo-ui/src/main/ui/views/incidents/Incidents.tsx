@@ -1,0 +1,62 @@
+import { useEffect, useState } from 'preact/hooks';
+
+import { incidentsOf, type Incident } from '../../api/incidents';
+import { settled } from '../../api/settled';
+import { count } from '../../parts/format';
+import { IncidentLines, lookOf } from '../../parts/IncidentLines';
+import { Loading, Warnings } from '../../parts/Parts';
+import { QueryBar } from '../../query/QueryBar';
+import { stagesOf } from '../../query/stages';
+import { useAnswer } from '../../state/answer';
+import { useTicks } from '../../state/clock';
+import { rangeOf } from '../../state/range';
+import { addressOf, useView, type View } from '../../state/url';
+import { IncidentPage } from './IncidentPage';
+
+/** The incidents of a time range, or the one that the address names. */
+export function Incidents() {
+  const view = useView();
+  return view.incident ? <IncidentPage key={view.incident} view={view} /> : <AllIncidents view={view} />;
+}
+
+function AllIncidents({ view }: { view: View }) {
+  const [again, setAgain] = useState(0);
+  const { value, failure, running } = useAnswer(
+    async (signal) => incidentsOf(stagesOf(view.q ?? '').spans, await settled(rangeOf(view)), signal),
+    [view.q, view.since, view.start, view.end, view.tenant, again, useTicks()],
+  );
+  useEffect(() => {
+    document.title = 'Incidents – tempo';
+  }, []);
+  const all = value?.incidents ?? [];
+  const minor = all.filter(({ severity }) => severity === 'minor');
+  const card = (incident: Incident) => (
+    <a key={incident.id} class={lookOf(incident)} href={addressOf({ ...view, incident: incident.id })}>
+      <IncidentLines incident={incident} />
+    </a>
+  );
+  return (
+    <>
+      <QueryBar view={view} action="Show" failure={failure} onAgain={() => setAgain((n) => n + 1)} />
+      {!value && running && <Loading text="Looking for incidents …" />}
+      <Warnings texts={value?.warnings} />
+      {all.length > 0 && (
+        <div class={running ? 'all-incidents older' : 'all-incidents'}>
+          {all.filter((one) => !minor.includes(one)).map(card)}
+          {minor.length > 0 && (
+            <details open={minor.length === all.length}>
+              <summary>{`${count(minor.length, 'minor incident')}: brief, small, or no worse than the day before`}</summary>
+              {minor.map(card)}
+            </details>
+          )}
+        </div>
+      )}
+      {value && all.length === 0 && !running && (
+        <div class="nothing">
+          <h1>No incidents in this time</h1>
+          <p>No route has failed, slowed down or fallen silent, compared with the time before.</p>
+        </div>
+      )}
+    </>
+  );
+}
