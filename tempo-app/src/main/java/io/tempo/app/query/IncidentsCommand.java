@@ -60,8 +60,10 @@ final class IncidentsCommand extends SelectionCommand {
                                         ? "ongoing"
                                         : "until " + time(incident.path("endUnixMs"), terminal),
                                 // Older servers send no severity.
- incident.has("severity") ? incident.path("severity").asText() + "; " : "",
- incident.path("id").asText()));
+                                incident.has("severity")
+                                        ? incident.path("severity").asText() + "; "
+                                        : "",
+                                incident.path("id").asText()));
         JsonNode cause = incident.path("cause");
         if (cause.isObject()) {
             String error =

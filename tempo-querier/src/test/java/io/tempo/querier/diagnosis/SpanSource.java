@@ -32,6 +32,7 @@ public final class SpanSource {
     public static final long PRESENT = 100_000;
 
     private static final String VERSION = "service.version";
+    private static final String ENVIRONMENT = "deployment.environment.name";
     private static final long SECOND = 1_000_000_000;
 
     private final TracesData.Builder spans = TracesData.newBuilder();
@@ -105,6 +106,10 @@ public final class SpanSource {
             return with(VERSION, version);
         }
 
+        public Call inEnvironment(String environment) {
+            return with(ENVIRONMENT, environment);
+        }
+
         public Call ok() {
             return with("http.status_code", "200");
         }
@@ -158,7 +163,7 @@ public final class SpanSource {
         }
         call.change().accept(span);
         span.getAttributesList().stream()
-                .filter(one -> one.getKey().equals(VERSION))
+                .filter(one -> one.getKey().equals(VERSION) || one.getKey().equals(ENVIRONMENT))
                 .forEach(resource.getResourceBuilder()::addAttributes);
         return end;
     }
@@ -181,7 +186,7 @@ public final class SpanSource {
     }
 
     /** Makes the diagnosis estimate sooner than it does in a server. */
-    SpanSource within(DiagnosisSession.Limits other) {
+    public SpanSource within(DiagnosisSession.Limits other) {
         limits = other;
         return this;
     }
@@ -192,6 +197,10 @@ public final class SpanSource {
     }
 
     public <T> T ask(Question<T> question) throws IOException, InterruptedException {
+        return ask(Instant.ofEpochSecond(PRESENT), question);
+    }
+
+    public <T> T ask(Instant now, Question<T> question) throws IOException, InterruptedException {
         if (kit == null) {
             kit = new IndexKit();
             for (List<ResourceSpans> block :
@@ -208,7 +217,7 @@ public final class SpanSource {
                 kit.indexAll();
             }
         }
-        Instant now = Instant.ofEpochSecond(PRESENT);
+
         return kit.diagnose(
                 queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
     }

@@ -28,9 +28,9 @@ record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad)
     private static final double OUTLIER_REQUESTS = 4;
 
     /** From this share of failed or slow requests on, the durations of a time are no baseline. */
- static final double DISTORTING_SHARE = 0.25;
+    static final double DISTORTING_SHARE = 0.25;
 
- static Baseline before(int end, Signal.Limits limits) {
+    static Baseline before(int end, Signal.Limits limits) {
         RequestSums all = limits.all(end - TimeGrid.USUAL, end);
         RequestSums bad = limits.bad(end - TimeGrid.USUAL, end);
         if (bad.stored() < OUTLIER_REQUESTS) {

@@ -187,7 +187,8 @@ final class ChangePointSearch {
     private boolean keepsBaseline(Run run, int step) {
         return isKnown(run.usual)
                 && step >= run.to
-                && distorts(run.from, run.to, step) && signal.distortsBaseline(Share.of(run.usual.limits(), run.from, run.to).value())
+                && distorts(run.from, run.to, step)
+                && signal.distortsBaseline(Share.of(run.usual.limits(), run.from, run.to).value())
                 && grid.seconds(run.usual.end(), step)
                         < Math.max(TimeGrid.DAY_SECONDS, 2 * grid.usualSeconds());
     }

@@ -91,7 +91,9 @@ final class DelaySignal implements Signal {
      * usual stalls of a service into one long slowdown.
      */
     @Override
-    public boolean distortsBaseline(double share) { return share >= Baseline.DISTORTING_SHARE; }
+    public boolean distortsBaseline(double share) {
+        return share >= Baseline.DISTORTING_SHARE;
+    }
 
     @Override
     public Limits limitsAt(int step) {

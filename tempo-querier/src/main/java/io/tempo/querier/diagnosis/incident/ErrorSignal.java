@@ -25,10 +25,12 @@ record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
     @Override
     public Limits limitsAt(int step) {
         return this;
-}
+    }
 
-@Override
-public boolean distortsBaseline(double share) { return true; }
+    @Override
+    public boolean distortsBaseline(double share) {
+        return true;
+    }
 
     /**
      * Returns the requests in the given time steps, or the errors if these are more. An error may

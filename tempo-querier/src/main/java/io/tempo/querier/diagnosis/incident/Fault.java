@@ -99,7 +99,10 @@ final class Fault {
                                     || known.coincidesWith(next)
                                     || next instanceof DelayAnomaly)
                             && isOneLevel(known, next))
-                    || (known.isHarmful() && isPartOf(known, next) && isWithin) || (known.isHarmful() && haveOneCallee(known, next) && isOneLevel(known, next))) {
+                    || (known.isHarmful() && isPartOf(known, next) && isWithin)
+                    || (known.isHarmful()
+                            && haveOneCallee(known, next)
+                            && isOneLevel(known, next))) {
                 return true;
             }
         }

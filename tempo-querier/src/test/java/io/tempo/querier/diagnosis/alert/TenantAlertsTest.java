@@ -3,144 +3,162 @@ package io.tempo.querier.diagnosis.alert;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.querier.diagnosis.alert.Poll.Observation;
+import io.tempo.querier.diagnosis.incident.FaultState;
+import io.tempo.querier.diagnosis.incident.FaultState.Culprit;
+import io.tempo.querier.diagnosis.incident.FaultState.Phase;
 import io.tempo.querier.diagnosis.incident.IncidentKind;
+import io.tempo.querier.diagnosis.incident.Severity;
 
 import org.junit.jupiter.api.Test;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
-/** Which alerts are due after a series of looks. Times are minutes. */
+/** Which alerts are due after a series of searches. Times are minutes. */
 class TenantAlertsTest {
 
-    private final TenantAlerts alerts = new TenantAlerts(TenantId.SINGLE_TENANT);
+    private static final Culprit CART = new Culprit("cart", "");
+    private static final Culprit DATABASE = new Culprit("", "postgresql db/shop");
+
+    private final TenantAlerts alerts = new TenantAlerts(TenantId.SINGLE_TENANT, Severity.WARNING);
 
     @Test
-    void labelsStayWhileTheIncidentMoves() {
-        Alert first = poll(10, ongoing(IncidentKind.ERRORS, "cart", 8)).getFirst();
-        Observation moved = ongoing(IncidentKind.FAILING, "orders", 7);
-        assertThat(poll(11, moved))
-                .containsExactly(new Alert(first.labels(), moved, at(7), at(16)));
+    void anAlertOutlastsItsFaultAndItsEndIsRepeated() {
+        assertThat(poll(10, errors(Phase.ONGOING, 10)))
+                .extracting(Alert::endsAt)
+                .containsExactly(at(25));
+        assertThat(poll(13, errors(Phase.RECOVERED, 12)))
+                .extracting(Alert::endsAt)
+                .containsExactly(at(28));
+        assertThat(poll(33, errors(Phase.RECOVERED, 12)))
+                .extracting(Alert::endsAt)
+                .containsExactly(at(29));
+        assertThat(poll(35, errors(Phase.RECOVERED, 12))).isEmpty();
     }
 
     @Test
-    void aSenderThatSeesOnlyFailuresHasTheSameLabels() {
-        assertThat(
-                        Alert.Labels.of(
-                                TenantId.SINGLE_TENANT, ongoing(IncidentKind.FAILING, "cart", 0)))
-                .isEqualTo(poll(10, ongoing(IncidentKind.ERRORS, "cart", 8)).getFirst().labels());
-    }
-
-    @Test
-    void anEndIsDueUntilItIsAccepted() {
-        poll(10, ongoing(IncidentKind.ERRORS, "cart", 8));
-        Alert end = poll(13, ended(8, 12)).getFirst();
-        assertThat(end.endsAt()).isEqualTo(at(12));
-        assertThat(poll(200)).containsExactly(end);
-        alerts.accepted(end);
-        assertThat(poll(201, ended(8, 12))).isEmpty();
+    void anEndIsKeptForSixHoursForAnAlertmanagerThatIsDown() {
+        poll(13, errors(Phase.RECOVERED, 12));
+        assertThat(alerts.due(at(29 + 360), at(13))).hasSize(1);
+        assertThat(alerts.due(at(29 + 361), at(13))).isEmpty();
         assertThat(alerts.isEmpty()).isTrue();
     }
 
     @Test
-    void anEndThatIsNeverAcceptedIsDropped() {
-        poll(10, ongoing(IncidentKind.ERRORS, "cart", 8));
-        poll(13, ended(8, 12));
-        assertThat(poll(12 + 361)).isEmpty();
+    void aRecurrenceContinuesTheAlert() {
+        poll(13, errors(Phase.RECOVERED, 12));
+        Poll again =
+                new Poll(
+                        List.of(errors(Phase.RECOVERED, 12), errors(Phase.ONGOING, 27)), List.of());
+        assertThat(alerts.update(again, at(27))).as("a new alert").isFalse();
+        assertThat(alerts.due(at(27), at(26))).extracting(Alert::endsAt).containsExactly(at(42));
     }
 
     @Test
-    void aRelapseReplacesAnEndThatWasNotSent() {
-        poll(10, ongoing(IncidentKind.ERRORS, "cart", 8));
-        poll(13, ended(8, 12));
-        assertThat(poll(20, ongoing(IncidentKind.ERRORS, "cart", 19), ended(8, 12)))
+    void minorFaultsAreNotSent() {
+        assertThat(poll(10, fault(IncidentKind.ERRORS, Severity.MINOR, CART, Phase.ONGOING, 10)))
+                .isEmpty();
+    }
+
+    @Test
+    void labelsStayWhenTheCulpritMoves() {
+        Alert first = poll(10, errors(Phase.ONGOING, 10)).getFirst();
+        FaultState traced =
+                fault(IncidentKind.ERRORS, Severity.CRITICAL, DATABASE, Phase.ONGOING, 11);
+        assertThat(poll(11, traced))
+                .containsExactly(new Alert(first.labels(), traced, false, at(8), at(26)));
+    }
+
+    @Test
+    void aSlowdownThatTurnsIntoFailuresPagesAgainAndIsNotResolved() {
+        poll(10, fault(IncidentKind.SLOWER, Severity.WARNING, CART, Phase.ONGOING, 10));
+        poll(11, errors(Phase.ONGOING, 11));
+        poll(60, errors(Phase.ONGOING, 60));
+        assertThat(poll(90, errors(Phase.ONGOING, 90)))
                 .extracting(Alert::endsAt)
-                .containsExactly(at(25));
+                .containsExactly(at(105), at(105));
     }
 
     @Test
-    void failedAndPartialPollsRenewForAnHourAndEndNothing() {
-        poll(10, ongoing(IncidentKind.ERRORS, "cart", 8));
-        alerts.update(new Poll(at(8), List.of(ended(8, 12)), List.of("a block")), at(13));
-        assertThat(alerts.due(at(70))).extracting(Alert::endsAt).containsExactly(at(75));
-        assertThat(alerts.due(at(71))).isEmpty();
-    }
-
-    @Test
-    void anOldObservationIsSentOnlyBeforeItsAlertWouldExpire() {
-        poll(10, ongoing(IncidentKind.ERRORS, "cart", 8));
-        assertThat(alerts.due(at(11))).isEmpty();
-        assertThat(alerts.due(at(13))).extracting(Alert::endsAt).containsExactly(at(18));
-    }
-
-    @Test
-    void anObservationIsSentOnce() {
-        alerts.accepted(poll(10, ongoing(IncidentKind.ERRORS, "cart", 8)).getFirst());
-        assertThat(alerts.due(at(10))).isEmpty();
-        assertThat(poll(11, ongoing(IncidentKind.ERRORS, "cart", 8))).hasSize(1);
+    void failedAndPartialSearchesRenewForAnHourAndEndNothing() {
+        poll(10, errors(Phase.ONGOING, 10));
+        alerts.update(new Poll(List.of(errors(Phase.RECOVERED, 11)), List.of("a block")), at(13));
+        assertThat(alerts.due(at(50), at(49))).extracting(Alert::endsAt).containsExactly(at(65));
+        assertThat(alerts.due(at(71), at(70)))
+                .singleElement()
+                .matches(Alert::isLost)
+                .extracting(Alert::endsAt)
+                .isEqualTo(at(70));
     }
 
     @Test
     void missingDataBeginsNoSilence() {
-        List<String> missing = List.of("a block");
-        alerts.update(
-                new Poll(at(5), List.of(ongoing(IncidentKind.FEWER_CALLS, "cart", 8)), missing),
-                at(10));
-        assertThat(alerts.due(at(10))).isEmpty();
-        alerts.update(
-                new Poll(at(5), List.of(ongoing(IncidentKind.ERRORS, "cart", 8)), missing), at(10));
-        assertThat(alerts.due(at(10))).hasSize(1);
+        FaultState silence =
+                fault(IncidentKind.FEWER_CALLS, Severity.WARNING, CART, Phase.ONGOING, 10);
+        assertThat(alerts.update(new Poll(List.of(silence), List.of("a block")), at(10))).isFalse();
+        assertThat(
+                        alerts.update(
+                                new Poll(List.of(errors(Phase.ONGOING, 10)), List.of("a block")),
+                                at(10)))
+                .isTrue();
     }
 
     @Test
-    void anIncidentThatVanishesExpiresAndAnEarlierEndIsNotItsOwn() {
-        poll(10, ongoing(IncidentKind.ERRORS, "cart", 8));
-        assertThat(poll(11, ended(2, 7))).isEmpty();
-        assertThat(poll(16)).isEmpty();
-        assertThat(alerts.isEmpty()).isTrue();
+    void aFaultThatVanishesIsMarkedAsLost() {
+        poll(10, errors(Phase.ONGOING, 10));
+        assertThat(poll(27))
+                .singleElement()
+                .matches(Alert::isLost)
+                .extracting(Alert::endsAt)
+                .isEqualTo(at(27));
     }
 
     @Test
-    void theRangeReachesBackToTheOldestAlertForSixHours() {
-        assertThat(alerts.rangeStart(at(10))).isEqualTo(at(5));
-        poll(10, ongoing(IncidentKind.ERRORS, "cart", 8));
-        poll(300, ongoing(IncidentKind.ERRORS, "cart", 100));
-        assertThat(alerts.rangeStart(at(301))).isEqualTo(at(8));
-        poll(400, ongoing(IncidentKind.ERRORS, "cart", 8));
-        assertThat(alerts.rangeStart(at(401))).isEqualTo(at(41));
-        assertThat(poll(401, ended(8, 390))).as("it may have become the usual level").isEmpty();
+    void aFaultWithoutTrafficKeepsItsAlertAlsoAfterARestartButBeginsNone() {
+        assertThat(poll(60, errors(Phase.WITHOUT_TRAFFIC, 10))).hasSize(1);
+        assertThat(poll(110, errors(Phase.WITHOUT_TRAFFIC, 10)))
+                .extracting(Alert::endsAt)
+                .containsExactly(at(125));
+        FaultState other =
+                fault(IncidentKind.SLOWER, Severity.WARNING, DATABASE, Phase.WITHOUT_TRAFFIC, 10);
+        assertThat(poll(111, errors(Phase.WITHOUT_TRAFFIC, 10), other)).hasSize(1);
     }
 
     @Test
-    void whatHasAlwaysFailedKeepsTheRangeShort() {
-        poll(200, ongoing(IncidentKind.FAILING, "cart", 75));
-        assertThat(alerts.rangeStart(at(201))).isEqualTo(at(196));
-        assertThat(poll(202, ended(77, 201))).extracting(Alert::endsAt).containsExactly(at(201));
+    void aNewBaselineEndsTheAlertOnce() {
+        poll(1447, errors(Phase.ONGOING, 1447));
+        assertThat(poll(1448, errors(Phase.BASELINE, 1448)))
+                .extracting(Alert::endsAt)
+                .containsExactly(at(1448));
+        assertThat(poll(1460, errors(Phase.BASELINE, 1460))).isEmpty();
     }
 
-    private List<Alert> poll(int minute, Observation... incidents) {
-        Instant now = at(minute);
-        alerts.update(new Poll(alerts.rangeStart(now), List.of(incidents), List.of()), now);
-        return alerts.due(now);
+    /** Returns what is due for an Alertmanager that has accepted everything a minute before. */
+    private List<Alert> poll(int minute, FaultState... faults) {
+        alerts.update(new Poll(List.of(faults), List.of()), at(minute));
+        return alerts.due(at(minute), at(minute - 1));
     }
 
-    private static Observation ongoing(IncidentKind kind, String service, int start) {
-        return new Observation(
-                "id" + start, "3fa9c1", kind, service, "", "", at(start), at(start + 1), true);
+    private static FaultState errors(Phase phase, int end) {
+        return fault(IncidentKind.ERRORS, Severity.CRITICAL, CART, phase, end);
     }
 
-    private static Observation ended(int start, int end) {
-        return new Observation(
-                "id" + start,
-                "3fa9c1",
-                IncidentKind.ERRORS,
-                "cart",
+    private static FaultState fault(
+            IncidentKind kind, Severity severity, Culprit culprit, Phase phase, int end) {
+        return new FaultState(
+                "id",
                 "",
-                "",
-                at(start),
+                kind,
+                severity,
+                culprit,
+                Set.copyOf(List.of(CART, culprit)),
+                phase,
+                at(8),
                 at(end),
-                false);
+                1,
+                Optional.empty());
     }
 
     private static Instant at(int minute) {

@@ -17,6 +17,7 @@ import io.tempo.querier.diagnosis.SpanSource;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
 
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -26,6 +27,7 @@ import net.jqwik.api.ShrinkingMode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -711,6 +713,99 @@ class IncidentProperties {
         assertThat(incident.impact().requests()).isEqualTo(122);
         assertThat(incident.time().startUnixMs() / 1000).isEqualTo(1200 + 60 * 9);
         assertThat(incident.time().endUnixMs()).isGreaterThan(1000 * (1200 + 60 * 13));
+    }
+
+    @Example
+    void aCalleeThatHangsIsNamedAlthoughItsSpansAreMissing() throws Exception {
+        Call unlock = client("rentals", 1, server("fleet", 5).named("Unlock"));
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            source.add(
+                            1200 + 60 * minute,
+                            30,
+                            minute < 15 ? server("rentals", 5, unlock) : server("rentals", 20_000))
+                    .add(1200 + 60 * minute, 30, server("fleet", 5).named("Locate"));
+        }
+        assertThat(inTwentyMinutes(source))
+                .extracting(incident -> incident.description().title())
+                .containsExactly("rentals probably waits for fleet Unlock");
+    }
+
+    @Example
+    void anIncidentCountsAndFindsOnlyTheTracesOfItsEnvironment() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            Call web = server("web", 5);
+            source.add(
+                            1200 + 60 * minute,
+                            12,
+                            web.failing(minute >= 15 ? "locked" : "").inEnvironment("staging"))
+                    .add(1200 + 60 * minute, 40, web.inEnvironment("production"))
+                    .add(1200 + 60 * minute, 1, web.failing("locked").inEnvironment("production"));
+        }
+        Incident incident = Iterables.getOnlyElement(inTwentyMinutes(source));
+        assertThat(incident.environment()).isEqualTo("staging");
+        assertThat(incident.description().text())
+                .startsWith("[staging] web fails with “locked”: 60 requests failed");
+        Selection affected = Selection.of(incident.affectedQuery(), 2100, 2399);
+        assertThat(source.<List<?>>ask(session -> session.search(affected, 99))).hasSize(60);
+    }
+
+    @Example
+    void theIdOfALongIncidentLeadsToItsChartUpToThePresent() throws Exception {
+        long start = SpanSource.PRESENT - 10 * HOUR + 210;
+        SpanSource source = new SpanSource().inBlocks(_ -> 0);
+        for (long second = start - HOUR; second < SpanSource.PRESENT; second += 60) {
+            boolean isBroken = second >= start && second < SpanSource.PRESENT - HOUR;
+            source.add(second, 2, server("web", 5))
+                    .add(second, 1, server("web", 5).failing(isBroken ? "locked" : ""));
+        }
+        IncidentId id =
+                IncidentId.parse(find(source, "", start, start + 1800).getFirst().id())
+                        .orElseThrow();
+        Incident incident =
+                source.ask(
+                                session ->
+                                        Incidents.withId(
+                                                session, "", id, Set.of(Incidents.Detail.CHART)))
+                        .incidents()
+                        .getFirst();
+        assertThat(incident.time().ongoing()).isFalse();
+        assertThat(incident.time().startUnixMs()).isEqualTo(1000 * start);
+        IncidentReport.Chart chart = incident.chart();
+        assertThat(chart.values()).containsSubsequence(0.0, 0.333, 0.0);
+        assertThat(chart.startUnixMs() / 1000 + chart.values().size() * chart.stepMs() / 1000)
+                .isGreaterThan(SpanSource.PRESENT - 20);
+    }
+
+    @Example
+    void aShortRangeWithManyIncidentsInManyBlocksRunsAtMost500Jobs() throws Exception {
+        SpanSource source =
+                new SpanSource().within(new DiagnosisSession.Limits(2000, 10_000, 2_000));
+        for (int minute = 0; minute < 45; minute++) {
+            for (int service = 0; service < 12; service++) {
+                boolean isBroken = minute >= 8 + service && minute < 28 + service;
+                source.add(
+                        1200 + 60 * minute,
+                        6,
+                        server("app" + service, 5).failing(isBroken ? "locked" : ""));
+            }
+        }
+        source.inBlocks(
+                one ->
+                        TimeUnit.NANOSECONDS.toMinutes(
+                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()));
+        source.ask(
+                session -> {
+                    IncidentReport report =
+                            Incidents.find(
+                                    session,
+                                    Selection.of("", 1200, 3899),
+                                    EnumSet.allOf(Incidents.Detail.class));
+                    assertThat(report.incidents()).hasSizeGreaterThan(8);
+                    assertThat(session.queries().jobs()).isLessThanOrEqualTo(500);
+                    return report;
+                });
     }
 
     private static List<Incident> inTwentyMinutes(SpanSource source) throws Exception {
