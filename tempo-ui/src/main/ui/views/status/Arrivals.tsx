@@ -12,6 +12,7 @@ interface Counts {
   truncatedAttributes: number;
   /** Times are in RFC 3339. */
   lastSeen?: string;
+  lastLogs?: string;
   lastRefused?: string;
   lastRefusal?: string;
 }
@@ -53,6 +54,7 @@ export function Arrivals({ ingest }: { ingest: Ingest }) {
             <th scope="col">Refused</th>
             <th scope="col">Values cut</th>
             <th scope="col">Last seen</th>
+            <th scope="col">Last logs</th>
           </tr>
         </thead>
         <tbody>
@@ -101,6 +103,7 @@ function Cells({ counts }: { counts: Counts }) {
         <td class={lost > 0 ? 'wrongs' : ''}>{lost.toLocaleString('en')}</td>
       ))}
       <td>{timeOf(counts.lastSeen)}</td>
+      <td>{counts.lastLogs ? timeOf(counts.lastLogs) : 'none'}</td>
     </>
   );
 }

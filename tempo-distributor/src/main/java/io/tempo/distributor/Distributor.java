@@ -117,6 +117,7 @@ public final class Distributor {
      */
     Receipt ingestLogs(TenantId tenant, WireFormat.OtlpRequest request) throws RequestException {
         request.droppedRecords().forEach((why, records) -> logRecords.dropped(tenant, why, records));
+        request.loggingServices().forEach(service -> services.sentLogs(tenant, service));
         if (request.length() == 0) {
             return Receipt.ALL;
         }

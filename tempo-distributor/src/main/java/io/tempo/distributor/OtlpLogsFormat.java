@@ -39,7 +39,8 @@ enum OtlpLogsFormat implements WireFormat {
                     "the request is not a valid export of OTLP logs: " + e.getMessage());
         }
         memory.acquire(logs.spans().length);
-        return new OtlpRequest(logs.spans(), logs.spans().length, List.of(), logs.dropped());
+        return new OtlpRequest(
+                logs.spans(), logs.spans().length, List.of(), logs.dropped(), logs.services());
     }
 
     @Override

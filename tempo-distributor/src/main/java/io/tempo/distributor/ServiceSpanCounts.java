@@ -38,6 +38,7 @@ final class ServiceSpanCounts {
         final LongAdder refused = new LongAdder();
         final LongAdder truncated = new LongAdder();
         volatile long lastSeenMillis;
+        volatile long lastLogsMillis;
         volatile Refusal lastRefusal;
 
         void writeTo(ObjectNode json) {
@@ -46,6 +47,9 @@ final class ServiceSpanCounts {
                     .put("truncatedAttributes", truncated.sum());
             if (lastSeenMillis != 0) {
                 json.put("lastSeen", Instant.ofEpochMilli(lastSeenMillis).toString());
+            }
+            if (lastLogsMillis != 0) {
+                json.put("lastLogs", Instant.ofEpochMilli(lastLogsMillis).toString());
             }
             Refusal refusal = lastRefusal;
             if (refusal != null) {
@@ -68,6 +72,14 @@ final class ServiceSpanCounts {
     /** For the spans of log records, of which only truncated attributes are counted here. */
     Request ofLogs(TenantId tenant, SpanBatch batch) {
         return new Request(tenant, batch, false);
+    }
+
+    /** Notes that a service has sent log records, whether or not any is kept. */
+    void sentLogs(TenantId tenant, String service) {
+        Service key = new Service(tenant.value(), Ascii.truncate(service, MAX_NAME_LENGTH, "…"));
+        long now = System.currentTimeMillis();
+        services.get(key, _ -> new Counts()).lastLogsMillis = now;
+        total.lastLogsMillis = now;
     }
 
     /** The counts of the services in one request, by the index of their resource. */

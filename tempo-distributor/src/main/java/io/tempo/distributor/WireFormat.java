@@ -9,6 +9,7 @@ import io.tempo.distributor.format.OtlpAssembler;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The encoding of a client's requests and of their answers. Receivers and the distributor see OTLP
@@ -42,15 +43,17 @@ interface WireFormat {
      *
      * @param discarded spans that the conversion left out
      * @param droppedRecords of a request of logs, the records that have given no span
+     * @param loggingServices of a request of logs, the names of its services
      */
     record OtlpRequest(
             byte[] bytes,
             int length,
             List<SpanRejection> discarded,
-            Map<OtlpLogs.Drop, Integer> droppedRecords) {
+            Map<OtlpLogs.Drop, Integer> droppedRecords,
+            Set<String> loggingServices) {
 
         OtlpRequest(byte[] bytes, int length, List<SpanRejection> discarded) {
-            this(bytes, length, discarded, Map.of());
+            this(bytes, length, discarded, Map.of(), Set.of());
         }
 
         OtlpRequest(byte[] bytes, int length) {

@@ -71,6 +71,21 @@ class LogsReceiverTest {
     }
 
     @Test
+    void theStatusShowsThatAServiceSendsLogsAlthoughNoneIsKept() {
+        postJson(
+                receivers,
+                """
+                {"resourceLogs": [{
+                  "resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "web"}}]},
+                  "scopeLogs": [{"logRecords": [{"body": {"stringValue": "started"}}]}]}]}
+                """);
+
+        JsonNode service = receivers.distributor.status().at("/services/0");
+        assertThat(service.path("service").asText()).isEqualTo("web");
+        assertThat(service.has("lastLogs")).isTrue();
+    }
+
+    @Test
     void httpAndGrpcGiveTheSameSpanForARecord() {
         LogsData.Builder logs = LogsData.newBuilder();
         LogRecord.Builder log =

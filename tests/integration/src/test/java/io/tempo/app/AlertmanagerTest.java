@@ -74,8 +74,8 @@ class AlertmanagerTest {
                 TestTempo two = sender("two", alertmanager.url() + "/")) {
             List<TestTempo> senders = List.of(one, two);
             for (TestTempo sender : senders) {
-                send(sender, "healthy", -1200, 120);
-                send(sender, "shop(eu)", -1200, -240);
+                send(sender, "healthy", -2400, 120);
+                send(sender, "shop(eu)", -2400, -1440);
             }
             awaitMore("failure", senders);
 
@@ -96,19 +96,21 @@ class AlertmanagerTest {
                                     .put("tenant", "shop(eu)")
                                     .put("service", SERVICE)
                                     .put("kind", "fewer_calls")
-                                    .put("cause", id.substring(id.length() - 6)));
-            assertThat(alert.at("/annotations/description").asText()).contains(SERVICE);
+                                    .put("severity", "warning"));
+            assertThat(alert.at("/annotations/description").asText())
+                    .contains("cart \"ü\" {{ .x }} ‹b›&");
             assertThat(alert.at("/annotations/link").asText())
                     .isEqualTo("https://example.com/t/ui/?incident=" + id + "&tenant=shop%28eu%29")
                     .isEqualTo(alert.path("generatorURL").asText());
             assertThat(Instant.parse(alert.path("endsAt").asText()))
                     .as("it expires if the senders die")
-                    .isBefore(Instant.now().plusSeconds(301));
+                    .isBefore(Instant.now().plusSeconds(901));
             Eventually.until("the receiver is told", () -> !received.isEmpty());
 
             alertmanager.stop();
             for (TestTempo sender : senders) {
-                send(sender, "shop(eu)", -120, 120);
+                // It recovered 19 minutes ago, so its alert has been held long enough.
+                send(sender, "shop(eu)", -1140, 120);
             }
             // The second failure follows a look that began after the spans had arrived.
             awaitMore("failure", senders);
@@ -120,6 +122,8 @@ class AlertmanagerTest {
             assertThat(received.getLast().path("labels")).isEqualTo(alert.path("labels"));
             assertThat(Instant.parse(received.getLast().path("endsAt").asText()))
                     .isEqualTo(Instant.ofEpochSecond(now - 120));
+            assertThat(received.getLast().at("/annotations/description").asText())
+                    .contains("Recovered at");
             assertThat(alertmanager.firing()).isEmpty();
         }
     }
@@ -148,6 +152,44 @@ class AlertmanagerTest {
             assertThat(tempo.get("/status/config").body())
                     .contains("alertmanager")
                     .doesNotContain("p%40ss");
+        }
+    }
+
+    @Test
+    void eachInstanceGetsTheAlertAndTheStatusNamesOneThatIsDown() throws Exception {
+        receive("/hook", request -> request.getRequestBody().readAllBytes());
+        String hook = "http://" + address() + "/hook";
+        try (AlertmanagerProcess first = new AlertmanagerProcess(folder.resolve("first"), hook);
+                AlertmanagerProcess second =
+                        new AlertmanagerProcess(folder.resolve("second"), hook);
+                TestTempo tempo =
+                        TestTempo.start(
+                                folder.resolve("tempo"),
+                                "alertmanager: {url: ['"
+                                        + first.url()
+                                        + "', '"
+                                        + second.url()
+                                        + "']}")) {
+            second.start();
+            send(tempo, "ignored", -1200, -240);
+            Eventually.passes(
+                    "the second has the alert", () -> assertThat(second.firing()).hasSize(1));
+            assertThat(tempo.get("/status/services").body()).contains(first.url());
+
+            first.start();
+            Eventually.passes("the first has it too", () -> assertThat(first.firing()).hasSize(1));
+            Eventually.passes(
+                    "both count as delivered",
+                    () ->
+                            assertThat(
+                                            JSON.readTree(
+                                                            tempo.get(
+                                                                            "/status/alerts",
+                                                                            "Accept",
+                                                                            "application/json")
+                                                                    .body())
+                                                    .findValuesAsText("problem"))
+                                    .containsExactly("", ""));
         }
     }
 

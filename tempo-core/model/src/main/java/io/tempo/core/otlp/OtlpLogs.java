@@ -1,9 +1,15 @@
 package io.tempo.core.otlp;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.opentelemetry.proto.resource.v1.Resource;
 import io.tempo.core.columns.LoggedExceptions;
 
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * Converts an ExportLogsServiceRequest to the spans that carry its exceptions; see {@link
@@ -36,9 +42,10 @@ public final class OtlpLogs {
      *
      * @param spans an encoded ExportTraceServiceRequest, with a span for each record that is kept
      * @param dropped the number of the other records, by reason; it has no zeros
+     * @param services the {@code service.name} of each resource, also if no record is kept
      */
     @SuppressWarnings("ArrayRecordComponent") // Requests are not copied, and never compared.
-    public record Converted(byte[] spans, Map<Drop, Integer> dropped) {}
+    public record Converted(byte[] spans, Map<Drop, Integer> dropped, Set<String> services) {}
 
     private final ProtoWriter out = new ProtoWriter(0);
     private final Map<Drop, Integer> dropped = new EnumMap<>(Drop.class);
@@ -73,6 +80,7 @@ public final class OtlpLogs {
 
     private Converted convert(byte[] body, int length) throws OtlpException {
         WireCursor request = OtlpScanner.check(MessageType.LOGS, body, length);
+        Set<String> services = new HashSet<>();
         ProtoWriter scopes = new ProtoWriter(0);
         ProtoWriter spans = new ProtoWriter(0);
         while (request.next()) {
@@ -83,11 +91,28 @@ public final class OtlpLogs {
                 if (resource.field() == ITEMS) {
                     addRecords(resource.inside(), spans);
                     moveUnlessEmpty(spans, resource, scopes);
+                } else if (resource.field() == HEADER) {
+                    serviceOf(resource).ifPresent(services::add);
                 }
             }
             moveUnlessEmpty(scopes, request, out);
         }
-        return new Converted(out.toByteArray(), dropped);
+        return new Converted(out.toByteArray(), dropped, services);
+    }
+
+    private static Optional<String> serviceOf(WireCursor resource) {
+        try {
+            return Resource.parser()
+                    .parseFrom(resource.bytes(), resource.start(), resource.length())
+                    .getAttributesList()
+                    .stream()
+                    .filter(attribute -> attribute.getKey().equals("service.name"))
+                    .map(attribute -> attribute.getValue().getStringValue())
+                    .findFirst();
+        } catch (InvalidProtocolBufferException _) {
+            // The scanner accepts text that is not UTF-8, and the name is only for the status page.
+            return Optional.empty();
+        }
     }
 
     private void addRecords(WireCursor scope, ProtoWriter spans) {

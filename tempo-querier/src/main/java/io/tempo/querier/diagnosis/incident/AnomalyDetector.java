@@ -184,7 +184,7 @@ final class AnomalyDetector {
                     inner.bad().stored() >= LEAST_REQUESTS && inner.value() > inside.value();
             ErrorAnomaly anomaly =
                     new ErrorAnomaly(
-                            subject,
+                            subject.error().isEmpty() ? withMainPeer(subject, keys, run) : subject,
                             periodOf(run),
                             run.usual().limits().buckets(),
                             isHarmful,
@@ -197,6 +197,20 @@ final class AnomalyDetector {
                 outages.add(anomaly);
             }
         }
+    }
+
+    /**
+     * Returns the subject of all failures with the dependency whose calls have most of them, if
+     * there is one. So the culprit is the same before and after a single error stands out.
+     */
+    private SeriesKey withMainPeer(
+            SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
+        double all = run.usual().limits().bad(run.from(), run.to()).stored();
+        return Multimaps.asMap(Multimaps.index(keys, SeriesKey::peer)).entrySet().stream()
+                .filter(peer -> 2 * series.sum(peer.getValue()).stored(run.from(), run.to()) > all)
+                .findFirst()
+                .map(peer -> subject.withPeer(peer.getKey()))
+                .orElse(subject);
     }
 
     /** Returns the outages of a series' route, of its service, and of the services it calls. */

@@ -183,11 +183,16 @@ final class ChangePointSearch {
         return found;
     }
 
-    /** Returns whether a step soon after a period is compared with the baseline of that period. */
+    /**
+     * Returns whether a step soon after a period is compared with the baseline of that period. It
+     * is not if the time since has been normal on average, as with bursts that have always been
+     * there.
+     */
     private boolean keepsBaseline(Run run, int step) {
         return isKnown(run.usual)
                 && step >= run.to
                 && distorts(run.from, run.to, step)
+                && isBad(run.usual, run.usual.end(), step)
                 && signal.distortsBaseline(Share.of(run.usual.limits(), run.from, run.to).value())
                 && grid.seconds(run.usual.end(), step)
                         < Math.max(TimeGrid.DAY_SECONDS, 2 * grid.usualSeconds());

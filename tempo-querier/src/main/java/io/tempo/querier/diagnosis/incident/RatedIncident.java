@@ -40,7 +40,7 @@ record RatedIncident(
                 SeverityRules.History own = () -> history.series().like(one.series());
                 RatedIncident next = rate(one, rated, own);
                 if (rated.stream().noneMatch(earlier -> earlier.includes(next))
-                        && !next.isDailyPause(own)) {
+                        && !next.isIdleTime(own)) {
                     rated.add(next);
                 }
             }
@@ -111,11 +111,12 @@ record RatedIncident(
                                 detected.fault().worst(), later.detected.fault().worst()));
     }
 
-    /** Returns whether this is a harmless silence that also began at this time the day before. */
-    private boolean isDailyPause(SeverityRules.History history) throws InterruptedException {
+    /** Returns whether this is a harmless silence that lasts for hours, or recurs each day. */
+    private boolean isIdleTime(SeverityRules.History history) throws InterruptedException {
         return severity() == Severity.MINOR
                 && detected.fault().worst() instanceof SilenceAnomaly silence
                 && !silence.hasProducers()
-                && SilenceDetector.stoppedADayBefore(silence, history.series());
+                && (silence.period().seconds() > SeverityRules.IDLE_SECONDS
+                        || SilenceDetector.stoppedADayBefore(silence, history.series()));
     }
 }

@@ -75,7 +75,7 @@ final class SeverityRules {
     private static final int SILENT_SECONDS = 180;
 
     /** A service that pauses for so long runs on demand, and may be silent for any time. */
-    private static final int IDLE_SECONDS = 3 * TimeGrid.HOUR_SECONDS;
+    static final int IDLE_SECONDS = 3 * TimeGrid.HOUR_SECONDS;
 
     /** A consumer may pause for less than this while messages are sent, as when it is restarted. */
     private static final int BACKLOG_SECONDS = 300;
@@ -168,7 +168,7 @@ final class SeverityRules {
                         ? Double.POSITIVE_INFINITY
                         : Math.max(SILENT_SECONDS, CLEARLY_WORSE * pause);
         for (int step = silence.from() + 1; step <= silence.to(); step++) {
-            long lasted = silence.period().grid().seconds(silence.from(), step);
+            long lasted = silence.period().grid().certainSeconds(silence.from(), step);
             if (lasted >= needed
                     || (silence.hasProducers()
                             && lasted >= BACKLOG_SECONDS
@@ -181,8 +181,8 @@ final class SeverityRules {
 
     /**
      * Returns the seconds of the longest pause in the day before a silence, since the tenant's
-     * first request. A step that has fewer requests than a neighbour may have been silent for part
-     * of its time.
+     * first request. Traffic that was not clearly above that of the silence counts as a pause. A
+     * step that has fewer requests than a neighbour may have been silent for part of its time.
      */
     private double longestPause(SilenceAnomaly silence) throws InterruptedException {
         SeriesSet series = history.series();
@@ -192,18 +192,20 @@ final class SeverityRules {
         int first = grid.stepOf(silence.period().startSecond() - HISTORY_SECONDS);
         // The step before a silence may already be part of it.
         int end = grid.stepOf(silence.period().startSecond()) - 1;
+        double remaining = silence.arrived().stored() / (double) silence.period().seconds();
         double longest = 0;
         double pause = 0;
         for (int step = first; step < end; step++) {
             if (ofTenant.stored(0, step) > 0) {
                 double rate = rate(requests, grid, step);
+                boolean isSilent = rate <= CLEARLY_WORSE * remaining;
                 double around =
                         Math.max(rate(requests, grid, step - 1), rate(requests, grid, step + 1));
                 double silent =
                         (double) grid.seconds(step, step + 1)
-                                * (rate == 0 ? 1 : 1 - rate / Math.max(rate, around));
+                                * (isSilent ? 1 : 1 - rate / Math.max(rate, around));
                 longest = Math.max(longest, pause + silent);
-                pause = rate == 0 ? pause + silent : silent;
+                pause = isSilent ? pause + silent : silent;
             }
         }
         return longest;
@@ -266,7 +268,7 @@ final class SeverityRules {
                             : Math.min(
                                     anomaly.from(), today.grid.stepOf(recent.getFirst().start()));
             for (int end = anomaly.from() + 1; end <= anomaly.to(); end++) {
-                long lasted = earlier + today.grid.seconds(anomaly.from(), end);
+                long lasted = earlier + today.grid.certainSeconds(anomaly.from(), end);
                 double requests = today.affected.stored(first, end, THRESHOLD);
                 for (Rule rule : rules) {
                     if (lasted >= rule.seconds && requests >= rule.requests && holds(rule, end)) {

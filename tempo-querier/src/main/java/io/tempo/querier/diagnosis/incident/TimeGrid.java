@@ -108,6 +108,14 @@ record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int steps) {
         return second(to) - second(from);
     }
 
+    /**
+     * As {@link #seconds}, without coarse steps at the ends, which a fault may have barely touched.
+     */
+    long certainSeconds(int from, int to) {
+        return Math.max(
+                0, seconds(isCoarse(from) ? from + 1 : from, isCoarse(to - 1) ? to - 1 : to));
+    }
+
     /** Returns the step that contains a Unix second. The step may lie outside the grid. */
     int stepOf(long second) {
         long since = second - fineSecond();

@@ -222,12 +222,11 @@ class DetectionRulesTest {
     @Test
     void aSilenceMustLastThreeUsualPauses() throws Exception {
         assertLimit(
-                110,
-                120,
+                140,
+                150,
                 seconds ->
                         new GeneratedSeries()
-                                .add(REQUESTS, START, -40, 50, 50, 1)
-                                .add(REQUESTS, -10, 0, 50)
+                                .add(REQUESTS, START + 50, 0, 60, 60, 1)
                                 .add(REQUESTS, seconds, NOW, 10));
     }
 

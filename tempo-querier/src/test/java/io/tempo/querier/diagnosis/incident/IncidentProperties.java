@@ -771,7 +771,7 @@ class IncidentProperties {
                         .incidents()
                         .getFirst();
         assertThat(incident.time().ongoing()).isFalse();
-        assertThat(incident.time().startUnixMs()).isEqualTo(1000 * start);
+        assertThat(incident.time().startUnixMs() / 1000).isEqualTo(start);
         IncidentReport.Chart chart = incident.chart();
         assertThat(chart.values()).containsSubsequence(0.0, 0.333, 0.0);
         assertThat(chart.startUnixMs() / 1000 + chart.values().size() * chart.stepMs() / 1000)

@@ -154,8 +154,8 @@ class SeverityRulesTest {
     void aSlowdownMustBeTwiceAsSlowAsAnyOfTheDayBefore() throws Exception {
         assertLimit(
                 Severity.WARNING,
-                1100,
                 750,
+                700,
                 millis -> slowed(10, 10, 600).timed(EARLIER, EARLIER + 600, 100, millis),
                 600);
     }
@@ -204,12 +204,24 @@ class SeverityRulesTest {
 
     @Test
     void aServiceThatPausesForHoursMayBeSilent() throws Exception {
+        assertThat(silent(3 * HOUR - 600, DAY).at(8 * HOUR))
+                .extracting(RatedIncident::severity)
+                .containsExactly(Severity.WARNING);
+        assertThat(silent(3 * HOUR + 600, DAY).at(8 * HOUR)).isEmpty();
+    }
+
+    @Test
+    void theEndOfARushIsMinor() throws Exception {
         assertLimit(
                 Severity.WARNING,
-                3 * HOUR + 600,
-                3 * HOUR - 600,
-                pause -> silent(pause, DAY),
-                8 * HOUR);
+                6,
+                4,
+                left ->
+                        new GeneratedSeries()
+                                .add(REQUESTS, START, 0, 10)
+                                .add(REQUESTS, -2 * HOUR, 0, 200)
+                                .add(REQUESTS, 0, END, left),
+                600);
     }
 
     @Test

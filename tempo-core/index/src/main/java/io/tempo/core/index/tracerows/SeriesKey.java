@@ -141,6 +141,20 @@ public record SeriesKey(
                 service, other, kind, peer, otherService, operation, error, Deployment.UNKNOWN, 1);
     }
 
+    /** Returns this key with another dependency. */
+    public SeriesKey withPeer(String other) {
+        return new SeriesKey(
+                service,
+                route,
+                kind,
+                other,
+                otherService,
+                operation,
+                error,
+                deployment,
+                adjustedCount);
+    }
+
     /** Returns this key with its sampling weight multiplied by {@code weight}. */
     SeriesKey times(double weight) {
         return new SeriesKey(
