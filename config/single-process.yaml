@@ -80,3 +80,8 @@ overrides:
       processors: [service-graphs, span-metrics]
   # Limits of single tenants, read again every 10 seconds.
   # per_tenant_override_config: /etc/tempo/overrides.yaml
+
+# Severe incidents as alerts: docs/operations.md. List each instance of a cluster.
+# alertmanager:
+#   url: [http://localhost:9093]
+#   min_severity: warning

@@ -97,6 +97,10 @@ class DocumentationTest {
                         .replaceFirst(".*(?=\\.tls_config\\.)", "<http_client>")
                         .replace("kafka.auth.tls.", "kafka.tls.")
                         .replace("kafka.auth.plain_text.", "kafka.auth.sasl.");
+        shared =
+                shared.replaceFirst(
+                        "^alertmanager\\.(?=headers|basic_auth|authorization|bearer_|oauth2|.*proxy)",
+                        "metrics_generator.storage.remote_write[].");
         return shared.replaceFirst(
                 ".*(filter_policies\\[])\\.(include|include_any|exclude)\\.", "$1.include.");
     }
