@@ -419,6 +419,10 @@ class LongRangeTest {
             DiagnosisSession.Limits limits = DiagnosisSession.Limits.DEFAULT;
             own.ask(server, limits, session -> session.routes(day, 10));
             assertThat(own.jobs).as("without day files").hasValue(5);
+            own.ask(
+                    server,
+                    limits,
+                    session -> session.routes(day.during(END - 28 * 3_600, END), 600));
 
             for (long end = END - 600; end < END; end += 60) {
                 Selection round = ALL.during(end - 900, end);

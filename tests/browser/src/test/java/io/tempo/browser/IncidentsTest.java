@@ -59,7 +59,7 @@ class IncidentsTest {
         browser.see(".open-incident .impact", "POST /checkout");
         browser.checkAccessibility();
         browser.click(".open-incident a", "Its chart and traces");
-        browser.see(".incident-page h2", "critical Calls to bank.example");
+        browser.see(".incident-page h2", "bank.example does not answer");
         browser.see(".incident-page .chart", "Error rate");
         browser.see(".incident-page .stack", "HttpTimeoutException");
         browser.see(".own-traces .found .cause", "The bank did not answer");

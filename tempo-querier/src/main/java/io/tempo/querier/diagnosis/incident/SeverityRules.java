@@ -193,12 +193,21 @@ final class SeverityRules {
         // The step before a silence may already be part of it.
         int end = grid.stepOf(silence.period().startSecond()) - 1;
         double remaining = silence.arrived().stored() / (double) silence.period().seconds();
+        // A few requests per step are too noisy, so rates are compared over a longer time.
+        long window =
+                (long) Math.min(TimeGrid.HOUR_SECONDS, SilenceDetector.LEAST_MISSING / remaining);
         double longest = 0;
         double pause = 0;
         for (int step = first; step < end; step++) {
             if (ofTenant.stored(0, step) > 0) {
                 double rate = rate(requests, grid, step);
-                boolean isSilent = rate <= CLEARLY_WORSE * remaining;
+                int since = Math.min(step, grid.stepBefore(step + 1, window));
+                boolean isSilent =
+                        rate == 0
+                                || requests.stored(since, step + 1)
+                                        <= CLEARLY_WORSE
+                                                * remaining
+                                                * (double) grid.seconds(since, step + 1);
                 double around =
                         Math.max(rate(requests, grid, step - 1), rate(requests, grid, step + 1));
                 double silent =

@@ -773,7 +773,7 @@ class IncidentProperties {
         assertThat(incident.time().ongoing()).isFalse();
         assertThat(incident.time().startUnixMs() / 1000).isEqualTo(start);
         IncidentReport.Chart chart = incident.chart();
-        assertThat(chart.values()).containsSubsequence(0.0, 0.333, 0.0);
+        assertThat(chart.values()).containsSubsequence(0.0, 0.3333, 0.0);
         assertThat(chart.startUnixMs() / 1000 + chart.values().size() * chart.stepMs() / 1000)
                 .isGreaterThan(SpanSource.PRESENT - 20);
     }

@@ -22,7 +22,7 @@ import java.util.function.IntFunction;
 /** Each rule of how severe an incident is, with a case on either side of its limit. */
 class SeverityRulesTest {
 
-    private static final int START = -DAY - 3 * HOUR;
+    private static final int START = -2 * DAY;
     private static final int END = 3 * HOUR;
 
     /** A time in the day before that is far from the same time of day. */
