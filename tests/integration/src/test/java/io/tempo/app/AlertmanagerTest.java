@@ -80,8 +80,14 @@ class AlertmanagerTest {
             awaitMore("failure", senders);
 
             alertmanager.start();
+            for (TestTempo sender : senders) {
+                Eventually.until(
+                        "each sender has the alert",
+                        () -> status(sender).path("firing").asInt() == 1);
+            }
             awaitMore("success", senders);
-            assertThat(alertmanager.firing()).hasSize(1);
+            Eventually.passes(
+                    "they make one alert", () -> assertThat(alertmanager.firing()).hasSize(1));
             JsonNode alert = alertmanager.firing().getFirst();
             JsonNode incident =
                     JSON.readTree(
@@ -181,14 +187,7 @@ class AlertmanagerTest {
             Eventually.passes(
                     "both count as delivered",
                     () ->
-                            assertThat(
-                                            JSON.readTree(
-                                                            tempo.get(
-                                                                            "/status/alerts",
-                                                                            "Accept",
-                                                                            "application/json")
-                                                                    .body())
-                                                    .findValuesAsText("problem"))
+                            assertThat(status(tempo).findValuesAsText("problem"))
                                     .containsExactly("", ""));
         }
     }
@@ -217,6 +216,10 @@ class AlertmanagerTest {
                 .hasMessageContaining("alertmanager.url: expected what precedes /api/v2/alerts");
         assertThatThrownBy(() -> TestTempo.start(folder, "ui: {external_url: example.com}"))
                 .hasMessageContaining("ui.external_url: expected what precedes /ui/");
+    }
+
+    private static JsonNode status(TestTempo tempo) throws Exception {
+        return JSON.readTree(tempo.get("/status/alerts", "Accept", "application/json").body());
     }
 
     private String address() {

@@ -104,6 +104,7 @@ final class TenantAlerts {
         Alert.Labels labels = Alert.Labels.of(tenant, fault);
         boolean isKnown =
                 isFiring(labels, now) && !fault.end().isBefore(alerts.get(labels).startsAt);
+        boolean isFirst = !hasPolled && poll.isComplete();
         return fault.severity().isAtLeast(minSeverity)
                 && switch (fault.phase()) {
                     // Spans that could not be read look like a service that has stopped sending,
@@ -113,8 +114,11 @@ final class TenantAlerts {
                                     || poll.isComplete()
                                     || fault.kind() != IncidentKind.FEWER_CALLS;
                     case RECOVERED -> poll.isComplete();
-                    // These begin no alert, but one may be firing from before a restart.
-                    case WITHOUT_TRAFFIC, BASELINE -> isKnown || (!hasPolled && poll.isComplete());
+                    // These begin no alert, but one may be firing from before a restart. Old
+                    // slowdowns are rated in long steps, too roughly to page for them anew.
+                    case WITHOUT_TRAFFIC ->
+                            isKnown || (isFirst && fault.severity() == Severity.CRITICAL);
+                    case BASELINE -> isKnown || isFirst;
                 };
     }
 

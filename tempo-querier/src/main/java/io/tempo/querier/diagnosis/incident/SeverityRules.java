@@ -256,7 +256,9 @@ final class SeverityRules {
     /** Applies rules to one anomaly of errors or of slow requests. */
     private final class Trial {
         private final Anomaly anomaly;
-        private final Counts today;
+
+        /** Null until the anomaly has lasted long enough for a rule. */
+        private Counts today;
 
         /** The highest share of the day before, by the window's length and the bucket. */
         private final Map<List<Integer>, Double> worstOfDay = new HashMap<>();
@@ -266,11 +268,15 @@ final class SeverityRules {
 
         Trial(Anomaly anomaly) {
             this.anomaly = anomaly;
-            today = Counts.of(anomaly, anomaly.buckets(), incident.series());
         }
 
         OptionalInt severeFrom(List<Rule> rules) throws InterruptedException {
             long earlier = recent.stream().mapToLong(one -> one.end() - one.start()).sum();
+            if (rules.stream()
+                    .allMatch(rule -> earlier + anomaly.period().seconds() < rule.seconds)) {
+                return OptionalInt.empty();
+            }
+            today = Counts.of(anomaly, anomaly.buckets(), incident.series());
             int first =
                     recent.isEmpty()
                             ? anomaly.from()
