@@ -1,6 +1,7 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.model.TenantId;
+import java.util.Set;
 
 /**
  * A part of a query that one querier does at one go.
@@ -25,11 +26,16 @@ public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset
      * wait: for a live-store, or for a few pages.
      */
     public boolean isScan() {
-        return !(task instanceof Task.OfTraces) && !(scope instanceof Scope.Partitions);
+        return !(task instanceof Task.OfTraces || task instanceof IndexTask || scope instanceof Scope.Partitions);
     }
 
     /** Whether several partitions share it, which could have a job each. */
     public boolean isSplittable() {
         return scope.partitionCount() > 1;
+    }
+
+    /** The features that a process needs to run it. None for the jobs that version 0.8 knows. */
+    public Set<JobFeature> requiredFeatures() {
+        return task instanceof IndexTask ? Set.of(JobFeature.INDEX_JOBS) : Set.of();
     }
 }

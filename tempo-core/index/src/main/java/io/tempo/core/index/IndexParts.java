@@ -11,6 +11,7 @@ import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.flat.FlatTablePart;
 import io.tempo.core.index.rollup.RollupPart;
+import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.TimesPart;
 import io.tempo.core.index.search.ValuesPart;
 import io.tempo.core.index.tracerows.RowsPart;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -36,7 +38,7 @@ final class IndexParts {
                     new FlatTablePart(),
                     new RowsPart());
 
-    /** The parts that jobs read. Only a query-frontend reads rollups. */
+    /** The parts that scans read. Only index jobs read rollups. */
     static final List<IndexPart> FOR_JOBS =
             ALL.stream().filter(part -> !(part instanceof RollupPart)).toList();
 
@@ -46,7 +48,18 @@ final class IndexParts {
     /** Row groups count as at least this large, so that small blocks have whole indexes too. */
     private static final long LEAST_ROW_GROUP_BYTES = 1 << 20;
 
+    /** Each file has this part, except those of releases that counted log records as spans. */
+    private static final String HIDES_RECORDS = "hides-log-records.1";
+
     private IndexParts() {}
+
+    /**
+     * Whether a file of an earlier release may count log records as spans. Reads the summary of
+     * such a file, so that those of blocks without records stay in use.
+     */
+    static boolean countLogRecordsIn(IndexFile file) throws IOException {
+        return file.pageCount(HIDES_RECORDS) == 0 && new IndexSearch(file).mayHaveLogRecords();
+    }
 
     /** Whether the index of a block has the current versions of its parts. */
     static boolean areCurrentIn(IndexFile index) throws IOException {
@@ -81,6 +94,7 @@ final class IndexParts {
                         .toList();
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
         IndexWriter writer = new IndexWriter(out, (long) (SHARE_OF_BLOCK * blockBytes), cancelled);
+        writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
         try (Closer closer = Closer.create()) {
             builders.forEach(closer::register);
             for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
@@ -97,6 +111,7 @@ final class IndexParts {
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
+
         return writer.finish(
                 List.of(
                         new Member(
@@ -111,10 +126,34 @@ final class IndexParts {
     }
 
     /**
+     * The parts share one budget, and the rollups get what the others have left. The budget also
+     * pays for the layer that the blocks' own rollups have beyond their share.
+     */
+    private static void writeGroup(
+            List<IndexFile> blocks, double share, IndexWriter out, long memoryBytes)
+            throws IOException {
+        long maxBytes = 0;
+        for (IndexFile block : blocks) {
+            long extra = RollupPart.bytesBeyondShare(block);
+            long stored = block.members().getFirst().dataBytes() + block.size() - extra;
+            maxBytes += (long) (share * stored) - extra;
+        }
+        for (IndexPart part :
+                ALL.stream().sorted(Comparator.comparing(RollupPart.class::isInstance)).toList()) {
+            part.mergeGroup(blocks, out, memoryBytes, maxBytes - out.sizeWithHeadPages());
+            if (part instanceof ValuesPart) {
+                // A value index cannot be cut, and without sums a query would read every block.
+                maxBytes = Math.max(maxBytes, out.sizeWithHeadPages() + maxBytes / 3);
+            }
+        }
+    }
+
+    /**
      * Writes a day file from the indexes of single blocks; returns its size.
      *
      * @param groupShare for a group of large blocks, the size to keep to, as a share of the blocks
-     *     and their indexes. Only the summary and the value index may exceed it
+     *     and their indexes. It is exceeded only if the summary and the value index take two thirds
+     *     of it
      */
     static long writeDay(
             List<IndexFile> blocks,
@@ -124,15 +163,11 @@ final class IndexParts {
             BooleanSupplier cancelled)
             throws IOException {
         IndexWriter writer = new IndexWriter(out, cancelled);
-        long spareBytes = 0;
-        for (IndexFile block : blocks) {
-            long stored = block.members().getFirst().dataBytes() + block.size();
-            spareBytes += (long) (groupShare.orElse(0) * stored) - ValuesPart.bytes(block);
-        }
-        for (IndexPart part : ALL) {
-            if (groupShare.isPresent()) {
-                part.mergeGroup(blocks, writer, memoryBytes, spareBytes);
-            } else {
+        writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
+        if (groupShare.isPresent()) {
+            writeGroup(blocks, groupShare.getAsDouble(), writer, memoryBytes);
+        } else {
+            for (IndexPart part : ALL) {
                 part.merge(blocks, writer, memoryBytes);
             }
         }
@@ -144,6 +179,7 @@ final class IndexParts {
                     new Member(own.block(), own.dataBytes(), own.traces(), first, own.rowGroups()));
             first += own.rowGroups();
         }
+
         return writer.finish(members);
     }
 }

@@ -1,12 +1,17 @@
 package io.tempo.core.index.search;
 
+import com.google.common.collect.Maps;
+
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
+import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.TraceQl;
 
 import java.io.IOException;
 import java.util.BitSet;
@@ -42,6 +47,15 @@ public final class IndexSearch {
 
     public IndexSearch(IndexFile file) {
         this.file = file;
+    }
+
+    /** Whether any row group may have a span with the name of log records. */
+    public boolean mayHaveLogRecords() throws IOException {
+        BitSet all = new BitSet();
+        all.set(0, file.rowGroups());
+        Condition named =
+                Conditions.of(TraceQl.parseAndValidate("{ " + LoggedExceptions.CONDITION + " }"));
+        return file.pageCount(Summary.PART) > 0 && !matching(all, Window.NONE, named).isEmpty();
     }
 
     /** The given row groups that have data in a window, and where a condition may hold. */
@@ -87,6 +101,16 @@ public final class IndexSearch {
         RowGroupTimes times = TimesPart.of(file).get(rowGroup);
         TimeRanges ranges = window.overlap == Overlap.TRACES ? times.traces() : times.spanStarts();
         return ranges.lastEndWithin(window.startNanos, window.endNanos);
+    }
+
+    /** The duration of the longest trace in nanoseconds, for the row groups where it is known. */
+    public Map<Integer, Long> longestTraces() throws IOException {
+        Summary summary = Summary.of(file);
+        String name = Intrinsic.TRACE_DURATION.text();
+        return summary.fields().containsKey(name)
+                ? Maps.transformValues(
+                        summary.values(file, name).bounds(), bounds -> (long) bounds.max())
+                : Map.of();
     }
 
     /**
