@@ -1,4 +1,4 @@
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { later } from '../../parts/later';
 import { Loading } from '../../parts/Parts';
@@ -14,6 +14,7 @@ const TraceView = later(
   () => import('../trace/TraceView').then((view) => view.TraceView),
   <Loading text="Reading the trace …" />,
 );
+const Help = later(() => import('./Help').then((view) => view.Help));
 const VIEWS: Record<string, ReturnType<typeof later>> = {
   incidents: later(() => import('../incidents/Incidents').then((view) => view.Incidents)),
   errors: later(() => import('../errors/Errors').then((view) => view.Errors)),
@@ -35,6 +36,11 @@ export function Page() {
   const view = useView();
   const settings = useSettings();
   const help = useRef<HTMLDialogElement>(null);
+  const [wasHelpOpened, setHelpOpened] = useState(false);
+  const openHelp = () => {
+    setHelpOpened(true);
+    help.current?.showModal();
+  };
   useEffect(() => {
     const pressed = (event: KeyboardEvent) => {
       const typing = event.target instanceof Element && event.target.closest('input, textarea, select, dialog');
@@ -49,7 +55,7 @@ export function Page() {
         const field = document.querySelector<HTMLElement>('#query, #find');
         (field?.shadowRoot?.querySelector<HTMLElement>('.cm-content') ?? field)?.focus();
       } else if (event.key === '?' && letters) {
-        help.current?.showModal();
+        openHelp();
       }
     };
     addEventListener('keydown', pressed);
@@ -99,13 +105,7 @@ export function Page() {
         >
           {settings.theme === 'light' ? '☀' : settings.theme === 'dark' ? '☾' : '◐'}
         </button>
-        <button
-          type="button"
-          class="quiet icon"
-          aria-label="Help"
-          title="Help"
-          onClick={() => help.current?.showModal()}
-        >
+        <button type="button" class="quiet icon" aria-label="Help" title="Help" onClick={openHelp}>
           ?
         </button>
       </header>
@@ -116,31 +116,7 @@ export function Page() {
       </main>
       <dialog ref={help} aria-labelledby="help-title">
         <h2 id="help-title">Help</h2>
-        <p>
-          Type words to find spans by their names, values and messages, <code>key=value</code> for one field, or
-          TraceQL, such as <code>{'{ status = error && duration > 1s }'}</code>. Every view is a link: copy the address
-          to share it.
-        </p>
-        <table>
-          <tbody>
-            {KEYS.map(([key, action]) => (
-              <tr>
-                <th scope="row">
-                  <kbd>{key}</kbd>
-                </th>
-                <td>{action}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={settings.letters === 'on'}
-            onChange={(event) => prefer({ letters: event.currentTarget.checked ? 'on' : 'off' })}
-          />
-          single keys work as above
-        </label>
+        {wasHelpOpened && <Help />}
         <form method="dialog">
           <button class="main">Close</button>
         </form>
@@ -164,14 +140,3 @@ const LINKS = [
   ['explore', 'Explore'],
   ['map', 'Map'],
 ] as const;
-
-const KEYS = [
-  ['/', 'go to the query, or in a trace to the search in it'],
-  ['↑ ↓', 'the result or span above or below'],
-  ['← →', 'fold or unfold the spans below a span'],
-  ['Enter', 'open or close the details of a span'],
-  ['n p', 'next or previous match'],
-  ['e', 'the cause of a failure, then the next error'],
-  ['+ − 0', 'in the map: zoom in, zoom out, fit'],
-  ['Esc', 'close the details'],
-];

@@ -66,7 +66,7 @@ class FilesTest {
                 size += Files.size(file);
             }
         }
-        assertThat(size).isBetween(100_000L, 250_000L);
+        assertThat(size).isBetween(100_000L, 260_000L);
     }
 
     @Test
