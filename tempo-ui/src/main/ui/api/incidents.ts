@@ -29,7 +29,7 @@ export interface Incident {
   firstStartUnixMs: number;
   /** TraceQL for the failed or slow spans. */
   affectedQuery: string;
-  /** Only {@link incidentWithId} asks for it. */
+  /** Only with the parameter `chart`. */
   chart?: IncidentChart;
   /** `group` is the id of a group of errors. */
   cause: { group: string; exceptionType: string; message: string } | null;
@@ -68,8 +68,4 @@ export function incidentsOf(q: string, range: Range, signal: AbortSignal, withCh
     { q, start: range.start, end: range.end, attributes: 'false', changes, ...sharing() },
     signal,
   );
-}
-
-export function incidentWithId(id: string, q: string, signal: AbortSignal): Promise<Incidents> {
-  return askJson(`api/incidents/${encodeURIComponent(id)}`, { q, attributes: 'false', chart: 'true' }, signal);
 }

@@ -1,6 +1,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { incidentWithId, type Incident, type IncidentChart } from '../../api/incidents';
+import { askJson } from '../../api/client';
+import type { Incident, IncidentChart, Incidents } from '../../api/incidents';
 import type { Unit } from '../../api/metrics';
 import { tracesOf } from '../../api/search';
 import { visible } from '../../api/values';
@@ -30,6 +31,10 @@ const UNITS: Record<IncidentChart['unit'], [Unit, factor: number]> = {
   calls: ['count', 1],
   perMinute: ['count', 1],
 };
+
+function incidentWithId(id: string, q: string, signal: AbortSignal): Promise<Incidents> {
+  return askJson(`api/incidents/${encodeURIComponent(id)}`, { q, attributes: 'false', chart: 'true' }, signal);
+}
 
 /** One incident: its figure up to now, its root cause, and its traces. An alert's link leads here. */
 export function IncidentPage({ view }: { view: View }) {
@@ -126,7 +131,10 @@ function Traces({ incident, during }: { incident: Incident; during: Range }) {
   return (
     <section class="own-traces">
       <h3>
-        {isSilence ? 'The last traces' : 'Its newest traces'} <a href={linkTo(search)}>Search all</a>
+        {isSilence ? 'The last traces' : 'Its newest traces'}{' '}
+        <small class="hint">
+          <a href={linkTo(search)}>Search all</a>
+        </small>
       </h3>
       {failure !== undefined && <Problem failure={failure} />}
       {!traces && failure === undefined && <Loading text="Searching …" />}

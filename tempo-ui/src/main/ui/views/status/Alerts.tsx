@@ -24,7 +24,9 @@ export function Alerts({ alerts }: { alerts: AlertStatus }) {
         <tbody>
           {alertmanagers.map(({ url, lastDelivery, problem }) => (
             <tr>
-              <th scope="row">{url.replace(/\/api\/v2\/alerts$/, '')}</th>
+              <th scope="row" style={{ overflowWrap: 'anywhere' }}>
+                {url.replace(/\/api\/v2\/alerts$/, '')}
+              </th>
               <td class={problem ? 'wrong' : lastDelivery ? 'fine' : ''}>
                 {problem
                   ? 'not delivered'

@@ -159,8 +159,9 @@ class IncidentAlertsTest {
                 """
                 {url: ['%1$s/closed', '%1$s/open'], headers: {X-Scope-OrgID: shop}, authorization: {credentials: secret},
                  external_labels: {cluster: eu, severity: ignored}}
-                """;
-        try (IncidentAlerts sender = sender(config(keys.formatted(url())))) {
+                """
+                        .formatted(url());
+        try (IncidentAlerts sender = sender(config(keys))) {
             JsonNode labels = single(step(sender, 23)).path("labels");
 
             assertThat(posts)
