@@ -67,7 +67,7 @@ export function IncidentPage({ view }: { view: View }) {
     <article class="incident-page">
       <header>
         <h2>
-          <span class={`severity ${severity}`}>{severity}</span> {visible(titleOf(incident))}
+          <small class={`severity ${severity}`}>{severity}</small> {visible(titleOf(incident))}
         </h2>
         <p class="hint">{visible(factsOf(incident).join(' · '))}</p>
         <p>{visible(`${incident.harm} · ${incident.figure}`)}</p>

@@ -45,7 +45,7 @@ function AllIncidents({ view }: { view: View }) {
           {all.filter((one) => !minor.includes(one)).map(card)}
           {minor.length > 0 && (
             <details open={minor.length === all.length}>
-              <summary>{`${count(minor.length, 'minor incident')}: brief, small, or no worse than the day before`}</summary>
+              <summary class="hint">{`${count(minor.length, 'minor incident')}: brief, small, or no worse than the day before`}</summary>
               {minor.map(card)}
             </details>
           )}
