@@ -36,6 +36,10 @@ public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset
 
     /** The features that a process needs to run it. None for the jobs that version 0.8 knows. */
     public Set<JobFeature> requiredFeatures() {
-        return task instanceof IndexTask ? Set.of(JobFeature.INDEX_JOBS) : Set.of();
+        return switch (task) {
+            case IndexTask<?> _ -> Set.of(JobFeature.INDEX_JOBS);
+            case JoinTask _ -> Set.of(JobFeature.RANGE_JOINS);
+            default -> Set.of();
+        };
     }
 }

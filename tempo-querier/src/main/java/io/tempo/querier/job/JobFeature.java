@@ -12,6 +12,9 @@ public enum JobFeature {
     /** Reads the jobs of the diagnosis as protobuf messages. */
     ROWS_MESSAGES(0),
 
+    /** Runs a {@link JoinTask}. */
+    RANGE_JOINS(1),
+
     /** Runs jobs that read index files. */
     INDEX_JOBS(8);
 

@@ -11,6 +11,7 @@ import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
@@ -105,7 +106,7 @@ final class LiveStoreCalls implements AutoCloseable {
 
     private Duration timeout() {
         return switch (job.task()) {
-            case Task.OfTables<?> _, Task.OfParts<?> _, RowsTask _, IndexTask<?> _ -> client.config().search().queryTimeout();
+            case Task.OfTables<?> _, Task.OfParts<?> _, RowsTask _, JoinTask _, IndexTask<?> _ -> client.config().search().queryTimeout();
             case Task.OfTraces<?> task -> client.config().traceById().queryTimeout();
         };
     }
