@@ -27,6 +27,11 @@ record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
         return this;
     }
 
+    @Override
+    public boolean distortsBaseline(double share) {
+        return true;
+    }
+
     /**
      * Returns the requests in the given time steps, or the errors if these are more. An error may
      * be counted in a later step than its request, and the request's span may be missing.
