@@ -27,6 +27,9 @@ record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad)
      */
     private static final double OUTLIER_REQUESTS = 4;
 
+    /** From this share of failed or slow requests on, the durations of a time are no baseline. */
+    static final double DISTORTING_SHARE = 0.25;
+
     static Baseline before(int end, Signal.Limits limits) {
         RequestSums all = limits.all(end - TimeGrid.USUAL, end);
         RequestSums bad = limits.bad(end - TimeGrid.USUAL, end);
@@ -60,10 +63,5 @@ record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad)
     /** Returns the share of the requests that failed or were slow; 0 if there are no requests. */
     double share() {
         return all.requests() == 0 ? 0 : Math.min(1, bad.requests() / all.requests());
-    }
-
-    /** Returns the requests that neither failed nor were slow. */
-    RequestSums good() {
-        return all.minus(bad);
     }
 }
