@@ -1,8 +1,8 @@
-# One process for each component, all with this file; -target selects the component: docs/kafka.md
+# Microservices mode. All components use this file, and -target selects one: docs/kafka.md
 #
 #   java -jar tempo.jar -target=querier -config.file=config/distributed.yaml -config.expand-env
 #
-# Values in braces after a dollar sign come from the environment, with what follows :- as default.
+# Values in braces after a dollar sign are environment variables; the text after :- is the default.
 # All keys: docs/configuration.md
 
 server:

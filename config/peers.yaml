@@ -1,24 +1,24 @@
-# Identical instances over one bucket, all with this file: docs/peers.md
+# Monolithic mode with replicas. All use this file and one bucket: docs/peers.md
 #
 #   java -jar tempo.jar -config.file=config/peers.yaml -config.expand-env
 #
-# Values in braces after a dollar sign come from the environment, with what follows :- as default.
+# Values in braces after a dollar sign are environment variables; the text after :- is the default.
 
 peers:
   enabled: true
   # Spans are in the bucket before they are acknowledged, so no disk has to survive.
-  # That is four writes a second however few spans arrive: about $52 a month for each instance at S3's prices, or $13
+  # That is four writes per second however few spans arrive: about $52 a month per replica at S3's prices, or $13
   # with log_interval: 1s. With log: local and persistent disks there are no such writes.
   log: bucket
 
-# Time for the load balancer to notice that an instance is stopping.
+# Time for the load balancer to notice that a replica is stopping.
 shutdown_delay: 5s
 # Grafana streams results over the API's port.
 stream_over_http_enabled: true
 
 server:
   http_listen_port: 3200
-  # Instances call each other on this port. Keep it away from clients.
+  # Replicas call each other on this port. Keep it away from clients.
   grpc_listen_port: 9095
 
 distributor:
@@ -43,9 +43,9 @@ storage:
 overrides:
   defaults:
     ingestion:
-      # The limit holds for all instances together.
+      # The limit is shared by all replicas.
       rate_strategy: global
       rate_limit_bytes: 100000000
     metrics_generator:
-      # Scrape /generator/metrics of each instance, not through the load balancer.
+      # Scrape /generator/metrics of each replica, not through the load balancer.
       processors: [service-graphs, span-metrics]

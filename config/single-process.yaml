@@ -1,8 +1,8 @@
-# Everything in one process, data in local files. Run it with
+# Monolithic mode, with data in local files. Run it with
 #
 #   ./tempo -config.file=config/single-process.yaml
 #
-# and check it with -config.verify. What is commented out shows the default.
+# and check it with -config.verify. Commented keys show their default, or an example.
 # All keys: docs/configuration.md
 
 # If true, requests name their tenant in X-Scope-OrgID. Otherwise all data belongs to "single-tenant".
@@ -25,9 +25,9 @@ distributor:
           endpoint: "0.0.0.0:4317"
         http:
           endpoint: "0.0.0.0:4318"
-  # Longer attribute keys and values are cut.
+  # Longer attribute keys and values are truncated.
   # max_attribute_bytes: 2048
-  # Takes OTLP logs, and keeps the exceptions of sampled spans. Each is stored as one more span.
+  # Accepts OTLP logs, and attaches their exceptions to the spans in which they were logged.
   # exceptions_from_logs: true
 
 storage:
@@ -38,8 +38,8 @@ storage:
     block:
       # vParquet5 or vParquet4.
       version: vParquet5
-      # Attributes with a column of their own are found faster. Without a list, those that many
-      # spans have get one.
+      # Attributes with a dedicated column are faster to query. Without a list, the most frequent
+      # attributes get one.
       # parquet_dedicated_columns:
       # - {scope: resource, name: k8s.namespace.name, type: string}
       # - {scope: span, name: http.response.status_code, type: int}
@@ -67,18 +67,19 @@ live_store:
 overrides:
   defaults:
     ingestion:
-      # Bytes a second, and at once. These values are practically no limit; the defaults are 30000000 each.
+      # The rate limit in bytes per second, and its burst. These values are practically unlimited;
+      # the defaults are 30000000 each.
       rate_limit_bytes: 10000000000
       burst_size_bytes: 10000000000
-      # Traces that still receive spans; 0 for no limit. The default is 10000.
+      # Live traces, which still receive spans; 0 for no limit. The default is 10000.
       max_traces_per_user: 0
-    # Spans beyond this size of a trace are discarded. If it is set, it also cuts reads by id.
+    # Spans beyond this size of a trace are discarded. If it is set, it also truncates lookups by ID.
     # global:
     #   max_bytes_per_trace: 5000000
     metrics_generator:
-      # Metrics of the spans, at /generator/metrics for Prometheus to scrape: docs/metrics-from-traces.md
+      # Span metrics, at /generator/metrics for Prometheus to scrape: docs/metrics-from-traces.md
       processors: [service-graphs, span-metrics]
-  # Limits of single tenants, read again every 10 seconds.
+  # Per-tenant overrides, reloaded every 10 seconds.
   # per_tenant_override_config: /etc/tempo/overrides.yaml
 
 # Severe incidents as alerts: docs/operations.md. List each instance of a cluster.

@@ -1,4 +1,4 @@
-# Three identical instances behind a proxy, with an S3 store, Prometheus and Grafana:
+# Monolithic mode with three replicas behind a proxy, with an S3 store, Prometheus and Grafana:
 #   docker compose -f docker/compose.peers.yaml up
 # Send spans to localhost:4317 (OTLP/gRPC) or localhost:4318 (OTLP/HTTP). The web UI is on
 # http://localhost:3200, Grafana on http://localhost:3000. The instances have no volumes: remove one

@@ -1,6 +1,6 @@
-# single: one process with a volume, which needs nothing else.
-# peers: identical instances. They need a bucket in config.storage.
-# components: a workload for each component. They need a bucket, and config.ingest.kafka.address.
+# single: monolithic mode with a volume, which needs nothing else.
+# peers: monolithic mode with replicas. They need a bucket in config.storage.
+# components: microservices mode. They need a bucket, and config.ingest.kafka.address.
 mode: single
 # An upgrade that changes the mode or the storage backend is refused with the steps to take first.
 # After these, confirm it with the new pair, such as peers/s3.

@@ -1,4 +1,4 @@
-# Three identical instances over one bucket, without volumes: docs/peers.md
+# Monolithic mode with three replicas over one bucket, without volumes: docs/peers.md
 #
 #   kubectl create configmap tempo --from-file=tempo.yaml=config/peers.yaml
 #   kubectl create secret generic tempo-bucket --from-literal=S3_BUCKET=… --from-literal=S3_ENDPOINT=… \

@@ -75,7 +75,7 @@ export interface ErrorGroups {
   groups: ErrorGroup[];
 }
 
-/** The response of `/api/errors/{id}`: who is hit by the errors of a group. */
+/** The response of `/api/errors/{id}`: who is affected by the errors of a group. */
 export interface Impact {
   group: ErrorGroup;
   text: string;

@@ -26,7 +26,7 @@ interface Props {
   view: View;
 }
 
-/** All about one group of errors: message, stack trace, times, examples, and who is hit. */
+/** All about one group of errors: message, stack trace, times, examples, and who is affected. */
 export function ErrorDetails({ id, known, example, query, range, view }: Props) {
   const { value: impact, failure } = useAnswer(
     (signal) => impactOf(id, query, range, signal),

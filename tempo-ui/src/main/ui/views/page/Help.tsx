@@ -6,7 +6,7 @@ const KEYS = [
   ['← →', 'fold or unfold the spans below a span'],
   ['Enter', 'open or close the details of a span'],
   ['n p', 'next or previous match'],
-  ['e', 'the cause of a failure, then the next error'],
+  ['e', 'the root cause, then the next error'],
   ['+ − 0', 'in the map: zoom in, zoom out, fit'],
   ['Esc', 'close the details'],
 ];

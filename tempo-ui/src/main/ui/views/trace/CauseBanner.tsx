@@ -19,12 +19,12 @@ export function CauseBanner({ diagnosis, onSelect }: { diagnosis: Diagnosis; onS
         class={diagnosis.outcome === 'handled' ? 'cause handled' : 'cause'}
         onClick={() => onSelect(first.spanID)}
       >
-        {diagnosis.outcome === 'failed' && <b aria-hidden="true">Cause</b>}
+        {diagnosis.outcome === 'failed' && <b aria-hidden="true">Root cause</b>}
         <Failure origin={first} label={outcomeLabel(diagnosis)} />
         <kbd title="The key that goes there">e</kbd>
       </button>
       {cause?.chain && (
-        <ol class="error-chain" aria-label="Errors from the top of the trace to the cause">
+        <ol class="error-chain" aria-label="Errors from the top of the trace to the root cause">
           {cause.chain.map(({ spanID, serviceName, name, exceptionType = '', message = '' }, i, chain) => (
             <li>
               <button type="button" title={visible(`${name ?? ''}: ${message}`)} onClick={() => onSelect(spanID)}>

@@ -60,7 +60,7 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
           <button
             type="button"
             class={handled ? 'badge handled' : 'badge'}
-            title="Go to the cause, then to the next error (e)"
+            title="Go to the root cause, then to the next error (e)"
             onClick={onError}
           >
             {count(errors, handled ? 'handled error' : 'error')}

@@ -166,7 +166,7 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
       />
       <CauseBanner diagnosis={diagnosis} onSelect={(id) => select(placeOf(trace, id))} />
       {undiagnosed instanceof Error && (
-        <p class="note">{`The cause of the errors is not known: ${visible(undiagnosed.message)}`}</p>
+        <p class="note">{`The root cause of the errors is not known: ${visible(undiagnosed.message)}`}</p>
       )}
       <FailedConsumers open={open} />
       <Repeats open={open} />

@@ -29,7 +29,7 @@ record MarketPages(
 
     private static final List<String> PAGES =
             List.of("Search", "Errors", "Changes", "Explore", "Map");
-    private static final String WHO_IS_HIT = "Who is hit";
+    private static final String WHO_IS_AFFECTED = "Who is affected";
 
     /** Opens each page on the last few seconds, so that the server's code is compiled. */
     void warmUp() throws IOException, InterruptedException {
@@ -54,7 +54,7 @@ record MarketPages(
                     if (page.equals("Errors")) {
                         cpu = cpuSeconds.getAsDouble();
                         List<Exchange> asked = browser.click(".error-groups button[aria-expanded]");
-                        faults += asked.isEmpty() ? 0 : report(WHO_IS_HIT, filter, asked, cpu);
+                        faults += asked.isEmpty() ? 0 : report(WHO_IS_AFFECTED, filter, asked, cpu);
                     }
                     browser.leave();
                 }

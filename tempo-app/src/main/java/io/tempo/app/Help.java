@@ -25,7 +25,7 @@ final class Help {
 
             Common flags (tempo help flags lists all):
               -config.file=FILE               read this YAML file
-              -target=all                     the component to run
+              -target=all                     all for monolithic mode, or one component in microservices mode
               -server.http-listen-port=3200   the port of the web UI and the API
               -storage.trace.local.path=DIR   the folder for blocks
               -version                        print the version and exit\

@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The rows of a piece of the spans in memory. They are made once, and kept with it. */
+/** Builds and caches the diagnosis rows for about ten seconds of in-memory spans. */
 final class PieceRows implements CountedRowGroup {
-    /** What the table of live spans and the making of rows take for a span, beside the spans. */
+    /** Heap bytes per span that are needed to build the rows, in addition to the spans. */
     private static final long SPAN_BYTES = 150;
 
     private final LivePiece whole;
@@ -33,7 +33,7 @@ final class PieceRows implements CountedRowGroup {
     private TableRows rows;
     private TraceTable table;
 
-    /** A piece, whose traces after a time in unix nanoseconds are not needed. */
+    /** Traces that start after {@code latestStartNanos} (unix time) may be left out. */
     PieceRows(LivePiece whole, long latestStartNanos, RowsRun.Context context) {
         this.whole = whole;
         this.latestStartNanos = latestStartNanos;

@@ -19,10 +19,13 @@ import java.io.PrintWriter;
         name = "errors",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Groups errors by where and how they began, and says who is hit.")
+        description = "Groups errors by where and how they began, and says who is affected.")
 final class ErrorsCommand extends SelectionCommand {
 
-    @Option(names = "--group", paramLabel = "ID", description = "show who is hit by this group")
+    @Option(
+            names = "--group",
+            paramLabel = "ID",
+            description = "show who is affected by this group")
     private String group;
 
     @Override

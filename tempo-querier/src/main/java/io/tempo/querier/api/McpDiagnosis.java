@@ -53,8 +53,8 @@ final class McpDiagnosis {
                         "Says why requests fail: groups the errors of a time range by where they"
                             + " began, and tells those that made requests fail from handled ones."
                             + " New and growing errors come first, with the top of a stack trace."
-                            + " With group_id it gives more of that, and says who is hit by one"
-                            + " group: tenants, users, versions and pods.",
+                            + " With group_id it gives more of that, and says who is affected by"
+                            + " one group: tenants, users, versions and pods.",
                         McpRange.arguments(
                                 QUERY,
                                 Tool.Argument.optional(

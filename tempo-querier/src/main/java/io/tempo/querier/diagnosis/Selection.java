@@ -15,12 +15,9 @@ import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.count.TraceRange;
 
-import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * A TraceQL filter and a time range, which together select the traces of a diagnosis.
@@ -98,17 +95,6 @@ public record Selection(String query, long startSeconds, long endSeconds) {
     public Selection keptSpans(String filter, String stages) {
         String piped = query + " | " + filter + stages;
         return parses(piped) ? withQuery(piped) : spans(filter, stages);
-    }
-
-    /**
-     * Returns a TraceQL condition that holds if the condition of any of the things holds. The
-     * collection must not be empty.
-     */
-    public static <T> String anyOf(Collection<T> things, Function<T, String> condition) {
-        return things.stream()
-                .map(condition)
-                .distinct()
-                .collect(Collectors.joining(") || (", "((", "))"));
     }
 
     private static boolean parses(String query) {

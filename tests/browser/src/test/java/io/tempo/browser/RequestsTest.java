@@ -180,7 +180,7 @@ class RequestsTest {
         browser.click(".error-groups h2 button", "");
         browser.see(".error-details", "no stack trace");
         browser.click(".examples a", "");
-        assertThat(browser.see("main > .cause", "nil map").getText()).contains("Cause");
+        assertThat(browser.see("main > .cause", "nil map").getText()).contains("Root cause");
         browser.see(".error-chain", "HTTP 502");
         browser.see(".row.failed", "GET /order");
         browser.checkAccessibility();

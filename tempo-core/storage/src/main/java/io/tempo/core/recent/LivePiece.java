@@ -3,30 +3,30 @@ package io.tempo.core.recent;
 import io.tempo.core.columns.TraceTable;
 
 /**
- * Some of the spans in memory, which no longer change, so that what follows from them can be kept
- * with them. A trace whose spans arrive late has a fragment in several pieces. Thread-safe.
+ * An immutable slice of a live-store's in-memory spans, with a cache for values derived from it. A
+ * trace whose spans arrive late has a fragment in several pieces. Thread-safe.
  */
 public interface LivePiece {
     int spanCount();
 
-    /** When the first of its traces arrived, in unix milliseconds. */
+    /** The arrival time of the first trace, in unix milliseconds. */
     long firstArrivalMillis();
 
-    /** Its spans as a table, made now; for one thread. */
+    /** Builds a new table of the spans. The table is not thread-safe. */
     TraceTable table();
 
     /**
-     * Those of its traces that have a span which starts by a time, in unix nanoseconds. It is the
-     * piece itself if these have most of its spans.
+     * Returns the traces with a span that starts no later than {@code nanos} (unix time), or this
+     * whole piece if those traces have most of its spans.
      */
     LivePiece startingBy(long nanos);
 
-    /** What was {@link #keep kept} under a key; null if it is not there any more. */
+    /** Returns the value that was {@link #keep cached} under the key; null if it was evicted. */
     <T> T kept(Object key, Class<T> type);
 
-    /** Keeps an immutable value that takes so many heap bytes, as long as there is room. */
+    /** Caches an immutable value that takes {@code bytes} of heap, as long as there is room. */
     void keep(Object key, Object value, long bytes);
 
-    /** Equal for pieces that have the same spans. */
+    /** Returns a cache key that is equal for pieces with the same spans. */
     Object identity();
 }

@@ -22,10 +22,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Plans the jobs that judge split traces. A job has a range of the ids of neighbouring sources, so
- * that it reads a page once for all traces in it. Fragments that are further apart than {@link
- * FragmentSource#REACH} go to different jobs, whichever way they were found, so that a trace ranks
- * the same on every page of a search.
+ * Plans the jobs that join split traces and evaluate the query on them. A job covers a range of
+ * trace IDs in sources that are close in time, so it reads each page once for all its traces.
+ * Fragments further apart than {@link FragmentSource#REACH} always go to different jobs, so that a
+ * trace has the same rank on every page of a search.
  */
 public final class JoinPlanner {
     /**

@@ -9,15 +9,16 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * What finding split traces needs from the query that is being answered. For the query's thread.
+ * Gives the search for split traces access to the sources and indexes of the running query. Only
+ * the query's thread may use it.
  */
 public interface SplitContext {
 
     /**
      * Lists all sources of the query's tenants.
      *
-     * @param leastSources with fewer sources, live-stores are not asked for their times, and are
-     *     left out
+     * @param leastSources with fewer sources than this, live-stores are omitted, which saves the
+     *     request for their time ranges
      */
     List<SourceFragments> listSources(int leastSources) throws InterruptedException;
 

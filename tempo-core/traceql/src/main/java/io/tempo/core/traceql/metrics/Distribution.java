@@ -17,16 +17,6 @@ public final class Distribution {
         this.unit = unit;
     }
 
-    /** The values of one or more series of the same answer together. */
-    public static Distribution union(List<Distribution> parts) {
-        Distribution first = parts.getFirst();
-        return new Distribution(
-                parts.stream().flatMap(part -> part.sketches.stream()).toList(),
-                first.scale,
-                first.countPerSpan,
-                first.unit);
-    }
-
     /** The number of values; fractional if the query extrapolates. */
     public double count() {
         return (double) sketches.stream().mapToLong(Distribution::total).sum() / countPerSpan;
