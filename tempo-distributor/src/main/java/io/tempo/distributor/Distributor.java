@@ -128,7 +128,7 @@ public final class Distributor {
             throw new IllegalStateException("the spans of checked log records are malformed", e);
         }
         int records = batch.spanCount();
-        Attempts attempts = new Attempts(tenant, batch, request.length(), services.ofLogs(tenant, batch));
+        Attempts attempts = new Attempts(tenant, batch, request.length(), services.ofLogs(tenant, batch), "log record");
         try {
             acquireRate(tenant, logLimiters, limits.apply(tenant).ofLogRecords(), request.length());
             Receipt receipt = attempts.store();
@@ -181,7 +181,7 @@ public final class Distributor {
                     "the request is not a valid OTLP message: " + e.getMessage());
         }
         request.discarded().forEach(batch::addRejection);
-        return new Push(new Attempts(tenant, batch, length, services.received(tenant, batch)), transport, began);
+        return new Push(new Attempts(tenant, batch, length, services.received(tenant, batch), "span"), transport, began);
     }
 
     /** A request that can be attempted until it is stored or refused. Not thread-safe. */
@@ -242,13 +242,18 @@ public final class Distributor {
         final int spans;
 
         final ServiceSpanCounts.Request counts;
+
+        /** What the client has sent, in the singular. */
+        private final String noun;
+
         private boolean withinRate;
         private SpanBatch truncated;
 
         /** The limit of the tenant that the last attempt ran into, as a label of metrics. */
         private Optional<String> tenantLimit = Optional.empty();
 
-        Attempts(TenantId tenant, SpanBatch batch, int bytes, ServiceSpanCounts.Request counts) {
+        Attempts(TenantId tenant, SpanBatch batch, int bytes, ServiceSpanCounts.Request counts, String noun) {
+            this.noun = noun;
             this.tenant = tenant;
             this.batch = batch;
             this.bytes = bytes;
@@ -281,7 +286,7 @@ public final class Distributor {
                 truncated = truncate(tenant, batch, limits.apply(tenant).maxAttributeBytes(), counts);
             }
             try {
-                return receipt(tenant, batch, sink.push(tenant, truncated), counts);
+                return receipt(tenant, batch, sink.push(tenant, truncated), counts, noun);
             } catch (IngestBackpressureException e) {
                 tenantLimit = e.tenantLimit();
                 throw new RequestException(Status.Code.UNAVAILABLE, e.getMessage(), e.retryAfter());
@@ -323,7 +328,8 @@ public final class Distributor {
     }
 
     /** Counts and logs the spans that were left out of a stored batch. */
-    private Receipt receipt(TenantId tenant, SpanBatch batch, PushResult stored, ServiceSpanCounts.Request counts) {
+    private Receipt receipt(
+            TenantId tenant, SpanBatch batch, PushResult stored, ServiceSpanCounts.Request counts, String noun) {
         List<SpanRejection> rejections = batch.rejections();
         int rejected = batch.rejectedSpans() + stored.refusedSpans();
         if (rejected == 0) {
@@ -331,13 +337,13 @@ public final class Distributor {
         }
         StringBuilder message = new StringBuilder();
         for (SpanRejection r : rejections) {
-            discarded(tenant, r.spans(), r.reason().label(), r.example(), message);
+            discarded(tenant, r.spans(), noun, r.reason().label(), r.example(), message);
         }
         if (!rejections.isEmpty()) {
             counts.refusedInvalid(rejections.getFirst().example());
         }
         for (PushResult.Refusal r : stored.refusals()) {
-            discarded(tenant, r.spans(), r.reason(), r.message(), message);
+            discarded(tenant, r.spans(), noun, r.reason(), r.message(), message);
             counts.refused(r);
             debugging.discarded(tenant, batch, r.indexes().stream(), r.reason());
         }
@@ -367,18 +373,19 @@ public final class Distributor {
 
     /** Logs discarded spans, and adds them to the message for the client. */
     private void discarded(
-            TenantId tenant, int spans, String reason, String example, StringBuilder message) {
+            TenantId tenant, int spans, String noun, String reason, String example, StringBuilder message) {
         warnings.warn(
-                List.of(tenant, reason),
-                "discarded {} spans of tenant {}, reason {}: {}",
+                List.of(tenant, reason, noun),
+                "discarded {} {}s of tenant {}, reason {}: {}",
                 spans,
+                noun,
                 tenant,
                 reason,
                 example);
         if (!message.isEmpty()) {
             message.append("; ");
         }
-        message.append(spans).append(spans == 1 ? " span" : " spans").append(" refused as ");
+        message.append(spans).append(' ').append(noun).append(spans == 1 ? "" : "s").append(" refused as ");
         message.append(reason).append(": ").append(example);
     }
 }

@@ -39,7 +39,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
 
 /** Streams while their queries run; the test decides when a querier may do its next job. */
 @Timeout(60)
@@ -129,13 +129,18 @@ final class StreamingApiTest {
         }
     }
 
-    /** Lets one job be done, and waits for the message of what is there by then. */
-    private <M> M firstPartial(Received<?, M> received) throws InterruptedException {
-        begun.await();
-        // Messages come half a second after the stream has begun at the earliest.
-        assertThat(received.messages.poll(600, TimeUnit.MILLISECONDS)).isNull();
+    /**
+     * Lets one job finish, and returns the first message that counts it. A waiting query also
+     * reports its progress every second, so earlier messages can be empty.
+     */
+    private <M> M firstPartial(Received<?, M> received, ToIntFunction<M> completedJobs)
+            throws InterruptedException {
         jobs.release();
-        return received.messages.take();
+        M message = received.messages.take();
+        while (completedJobs.applyAsInt(message) == 0) {
+            message = received.messages.take();
+        }
+        return message;
     }
 
     @Test
@@ -149,7 +154,7 @@ final class StreamingApiTest {
                         .setEnd((int) Golden.WINDOW_END_SECONDS)
                         .build(),
                 received);
-        SearchResponse first = firstPartial(received);
+        SearchResponse first = firstPartial(received, m -> m.getMetrics().getCompletedJobs());
         assertThat(first.getTracesCount()).isPositive();
         assertThat(first.getMetrics().getCompletedJobs())
                 .isPositive()
@@ -183,7 +188,7 @@ final class StreamingApiTest {
                         .build(),
                 received);
         List<QueryRangeResponse> partial = new ArrayList<>();
-        partial.add(firstPartial(received));
+        partial.add(firstPartial(received, m -> m.getMetrics().getCompletedJobs()));
         jobs.release(1000);
         received.end.await();
         assertThat(received.error).isNull();

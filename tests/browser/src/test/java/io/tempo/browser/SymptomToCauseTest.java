@@ -69,7 +69,7 @@ class SymptomToCauseTest {
         browser.see(".incident.ended", "bank");
         read(
                 "Click it: the message, the stack trace, who is affected and examples open below"
-                    + " the chart.");
+                        + " the chart.");
         browser.click(".incident.ended", "bank");
         browser.see(".open-incident .stack .title", "The bank did not answer");
         browser.see(".open-incident .impact", "POST /checkout");
