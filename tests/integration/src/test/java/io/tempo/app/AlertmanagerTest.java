@@ -101,6 +101,7 @@ class AlertmanagerTest {
                                     .put("alertname", "TempoIncident")
                                     .put("tenant", "shop(eu)")
                                     .put("service", SERVICE)
+                                    .put("cause", alert.at("/labels/cause").asText())
                                     .put("kind", "fewer_calls")
                                     .put("severity", "warning"));
             assertThat(alert.at("/annotations/description").asText())

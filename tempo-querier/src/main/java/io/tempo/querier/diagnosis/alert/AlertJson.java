@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis.alert;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.hash.Hashing;
 
 import io.tempo.querier.diagnosis.incident.FaultState;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Writes alerts in the form of Alertmanager's API v2. Thread-safe. */
 final class AlertJson {
@@ -28,6 +30,7 @@ final class AlertJson {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm 'UTC'").withZone(ZoneOffset.UTC);
     private static final int MAX_MESSAGE = 200;
+    private static final int MAX_SERVICES = 20;
 
     private final Map<String, String> externalLabels;
     private final Supplier<Optional<IncidentLinks>> links;
@@ -61,6 +64,7 @@ final class AlertJson {
                     json.putObject("annotations")
                             .put("summary", plain(summary(alert.latest())))
                             .put("description", plain(description(alert)));
+            putUnlessEmpty(annotations, "services", plain(servicesOf(alert.latest())));
             json.put("startsAt", alert.startsAt().toString())
                     .put("endsAt", alert.endsAt().toString());
             if (ui.isPresent()) {
@@ -79,9 +83,37 @@ final class AlertJson {
                 .put("severity", labels.severity().word())
                 .put("kind", labels.kind().word());
         putUnlessEmpty(json, "environment", labels.environment());
-        putUnlessEmpty(json, "service", labels.culprit().service());
         // Unlike the others, this name may come from a user, as the host of a webhook does.
-        putUnlessEmpty(json, "dependency", plain(labels.culprit().dependency()));
+        String dependency = plain(labels.culprit().dependency());
+        putUnlessEmpty(json, "dependency", dependency);
+        // Templates and group_by rely on this label, so a dependency has it too. Its callers
+        // would not be stable.
+        putUnlessEmpty(json, "service", labels.culprit().service() + dependency);
+        json.put("cause", causeOf(labels));
+    }
+
+    /** Returns six hexadecimal digits that stay the same when a fault becomes more severe. */
+    private static String causeOf(Alert.Labels labels) {
+        String fault =
+                String.join(
+                        " ",
+                        labels.kind().word(),
+                        labels.environment(),
+                        labels.culprit().service(),
+                        plain(labels.culprit().dependency()));
+        return Hashing.farmHashFingerprint64()
+                .hashString(fault, StandardCharsets.UTF_8)
+                .toString()
+                .substring(0, 6);
+    }
+
+    private static String servicesOf(FaultState fault) {
+        return fault.suspects().stream()
+                .map(FaultState.Culprit::service)
+                .filter(name -> !name.isEmpty())
+                .sorted()
+                .limit(MAX_SERVICES)
+                .collect(Collectors.joining(", "));
     }
 
     private static void putUnlessEmpty(ObjectNode json, String name, String value) {

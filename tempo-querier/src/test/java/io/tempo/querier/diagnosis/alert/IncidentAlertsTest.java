@@ -113,8 +113,12 @@ class IncidentAlertsTest {
                         JSON.readTree(
                                 """
                                 {"alertname": "TempoIncident", "tenant": "single-tenant", "severity": "critical",
-                                 "kind": "errors", "dependency": "postgresql"}
-                                """));
+                                 "kind": "errors", "service": "postgresql", "dependency": "postgresql", "cause": "%s"}
+                                """
+                                        .formatted(sent.getFirst().at("/labels/cause").asText())));
+        assertThat(sent.getFirst().at("/labels/cause").asText()).matches("[0-9a-f]{6}");
+        assertThat(sent.getLast().at("/annotations/services").asText())
+                .isEqualTo("billing, orders");
     }
 
     @Test
