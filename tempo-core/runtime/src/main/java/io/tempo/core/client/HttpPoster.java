@@ -115,8 +115,19 @@ public final class HttpPoster implements AutoCloseable {
      */
     public AggregatedHttpResponse post(ReceiverUrl url, HttpHeaders headers, byte[] body)
             throws IOException {
+        return send(HttpMethod.POST, url, headers, body);
+    }
+
+    /** As {@link #post}, with the method GET. A response may have up to 1 MiB. */
+    public AggregatedHttpResponse get(ReceiverUrl url, HttpHeaders headers) throws IOException {
+        return send(HttpMethod.GET, url, headers, new byte[0]);
+    }
+
+    private AggregatedHttpResponse send(
+            HttpMethod method, ReceiverUrl url, HttpHeaders headers, byte[] body)
+            throws IOException {
         if (forwarding != null && !url.isTls()) {
-            return forward(url, headers, body);
+            return forward(method, url, headers, body);
         }
         WebClientBuilder client =
                 WebClient.builder(
@@ -130,7 +141,7 @@ public final class HttpPoster implements AutoCloseable {
             client.endpointRemapper(this::named);
         }
         RequestHeaders request =
-                RequestHeaders.builder(HttpMethod.POST, url.path())
+                RequestHeaders.builder(method, url.path())
                         .authority(url.authority())
                         .add(headers)
                         .build();
@@ -147,11 +158,12 @@ public final class HttpPoster implements AutoCloseable {
         }
     }
 
-    private AggregatedHttpResponse forward(ReceiverUrl url, HttpHeaders headers, byte[] body)
+    private AggregatedHttpResponse forward(
+            HttpMethod method, ReceiverUrl url, HttpHeaders headers, byte[] body)
             throws IOException {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(URI.create(url.toString()))
-                        .POST(HttpRequest.BodyPublishers.ofByteArray(body));
+                        .method(method.name(), HttpRequest.BodyPublishers.ofByteArray(body));
         if (timeout.isPositive()) {
             request.timeout(timeout);
         }

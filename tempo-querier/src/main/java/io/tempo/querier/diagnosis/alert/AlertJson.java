@@ -1,29 +1,40 @@
 package io.tempo.querier.diagnosis.alert;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.hash.Hashing;
 
+import io.tempo.core.model.TenantId;
 import io.tempo.querier.diagnosis.incident.FaultState;
+import io.tempo.querier.diagnosis.incident.IncidentKind;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
+import io.tempo.querier.diagnosis.incident.Severity;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Writes alerts in the form of Alertmanager's API v2. Thread-safe. */
+/** Writes and reads alerts in the form of Alertmanager's API v2. Thread-safe. */
 final class AlertJson {
 
+    static final String ALERT_NAME = "TempoIncident";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
     private static final Pattern LABEL_NAME = Pattern.compile("[a-zA-Z_][a-zA-Z0-9_]*");
     private static final Pattern INVISIBLE =
             Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\s]+");
@@ -76,9 +87,45 @@ final class AlertJson {
         return body.toString().getBytes(StandardCharsets.UTF_8);
     }
 
+    /**
+     * Returns the start of each alert in a list from Alertmanager that has exactly the labels that
+     * this writer would give it. Other installations may use the same Alertmanager.
+     *
+     * @throws IOException if the list is not JSON
+     */
+    Map<Alert.Labels, Instant> readStarts(byte[] body) throws IOException {
+        Map<Alert.Labels, Instant> starts = new HashMap<>();
+        for (JsonNode alert : JSON.readTree(body)) {
+            try {
+                Alert.Labels labels = readLabels(alert.path("labels"));
+                ObjectNode own = JSON.createObjectNode();
+                writeLabels(labels, own);
+                // Alertmanager drops labels that are empty.
+                own.removeIf(value -> value.asText().isEmpty());
+                if (own.equals(alert.path("labels"))) {
+                    starts.put(labels, Instant.parse(alert.path("startsAt").asText()));
+                }
+            } catch (IllegalArgumentException | DateTimeException _) {
+                // The alert is from another sender, or from release 0.8.
+            }
+        }
+        return starts;
+    }
+
+    private static Alert.Labels readLabels(JsonNode json) {
+        String dependency = json.path("dependency").asText();
+        return new Alert.Labels(
+                new TenantId(json.path("tenant").asText()),
+                json.path("environment").asText(),
+                IncidentKind.valueOf(json.path("kind").asText().toUpperCase(Locale.ROOT)),
+                new FaultState.Culprit(
+                        dependency.isEmpty() ? json.path("service").asText() : "", dependency),
+                Severity.valueOf(json.path("severity").asText().toUpperCase(Locale.ROOT)));
+    }
+
     private void writeLabels(Alert.Labels labels, ObjectNode json) {
         externalLabels.forEach(json::put);
-        json.put("alertname", "TempoIncident")
+        json.put("alertname", ALERT_NAME)
                 .put("tenant", labels.tenant().value())
                 .put("severity", labels.severity().word())
                 .put("kind", labels.kind().word());

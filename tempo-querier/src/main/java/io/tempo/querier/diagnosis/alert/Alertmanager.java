@@ -122,13 +122,31 @@ final class Alertmanager implements AutoCloseable {
      * @throws IOException if Alertmanager did not accept them
      */
     void post(byte[] body) throws IOException {
+        var _ = send(() -> poster.post(url, headersFor(url, body), body));
+    }
+
+    /**
+     * Returns the JSON array of the alerts with a name that fire, including the silenced ones.
+     *
+     * @throws IOException if Alertmanager did not list them
+     */
+    byte[] firing(String alertName) throws IOException {
+        ReceiverUrl query = url.resolve(url.path() + "?filter=alertname%3D" + alertName);
+        return send(() -> poster.get(query, headersFor(query, new byte[0]))).content().array();
+    }
+
+    @FunctionalInterface
+    private interface Request {
+        AggregatedHttpResponse attempt() throws IOException;
+    }
+
+    private AggregatedHttpResponse send(Request request) throws IOException {
         AggregatedHttpResponse response;
         try {
-            response = attempt(body);
+            response = request.attempt();
             if (response.status().equals(HttpStatus.UNAUTHORIZED) && authenticator.renew()) {
-                response = attempt(body);
+                response = request.attempt();
             }
-
         } catch (IOException | RuntimeException e) {
             Throwable cause = Throwables.getRootCause(e);
             String reason =
@@ -149,12 +167,13 @@ final class Alertmanager implements AutoCloseable {
                                     ? ""
                                     : ": " + Ascii.truncate(reason, MAX_REASON, "…")));
         }
+        return response;
     }
 
-    private AggregatedHttpResponse attempt(byte[] body) throws IOException {
+    private HttpHeaders headersFor(ReceiverUrl target, byte[] body) throws IOException {
         HttpHeadersBuilder all = HttpHeaders.builder();
-        authenticator.authenticate(url, all, body);
-        return poster.post(url, all.set(headers).build(), body);
+        authenticator.authenticate(target, all, body);
+        return all.set(headers).build();
     }
 
     /** Aborts a request in flight. */

@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.alert;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.collect.Lists;
 
@@ -7,17 +8,23 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.tasks.PeriodicTask;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Sends the alerts of all tenants to one Alertmanager. It has its own thread, so that an instance
  * that hangs delays no other. Thread-safe.
  */
 final class Delivery implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(Delivery.class);
 
     /** The most alerts in one request. Prometheus uses the same batch size. */
     private static final int ALERTS_PER_REQUEST = 64;
@@ -63,6 +70,20 @@ final class Delivery implements AutoCloseable {
 
     PeriodicTask task() {
         return task;
+    }
+
+    /** Returns the starts of the alerts that fire in Alertmanager; none if it does not tell. */
+    Map<Alert.Labels, Instant> firing() {
+        try {
+            return json.readStarts(alertmanager.firing(AlertJson.ALERT_NAME));
+        } catch (IOException e) {
+            log.warn(
+                    "cannot read the firing alerts from {}, so some from before this start may"
+                            + " expire while their fault goes on: {}",
+                    alertmanager.url(),
+                    e instanceof JsonProcessingException ? "expected JSON" : e.getMessage());
+            return Map.of();
+        }
     }
 
     private void send() throws IOException {

@@ -51,6 +51,9 @@ public final class IncidentAlerts implements AutoCloseable {
     private final List<Delivery> deliveries;
     private final Map<TenantId, TenantAlerts> alerts = new ConcurrentHashMap<>();
 
+    /** The starts of the alerts that fired in the Alertmanagers before the first round. */
+    private final Map<Alert.Labels, Instant> inherited = new ConcurrentHashMap<>();
+
     /** Null until the first round has ended. */
     private volatile Round lastRound;
 
@@ -149,6 +152,9 @@ public final class IncidentAlerts implements AutoCloseable {
     }
 
     private void pollAll() throws IOException {
+        if (lastRound == null) {
+            deliveries.forEach(one -> inherited.putAll(one.firing()));
+        }
         Instant start = clock.instant();
         long began = System.nanoTime();
         Set<TenantId> current = tenants.get();
@@ -191,7 +197,8 @@ public final class IncidentAlerts implements AutoCloseable {
     /** Polls one tenant. Returns the reason if the poll was incomplete. */
     private Optional<String> poll(TenantId tenant) throws InterruptedException {
         TenantAlerts own =
-                alerts.computeIfAbsent(tenant, _ -> new TenantAlerts(tenant, minSeverity));
+                alerts.computeIfAbsent(
+                        tenant, _ -> new TenantAlerts(tenant, minSeverity, inherited));
         Poll poll = search.poll(tenant, clock.instant(), minSeverity);
         // Send a new alert now, without waiting for the polls of other tenants.
         if (own.update(poll, clock.instant())) {

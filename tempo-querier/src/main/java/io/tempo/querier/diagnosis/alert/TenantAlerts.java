@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.alert;
 
 import com.google.common.collect.Comparators;
+import com.google.common.collect.Maps;
 
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.diagnosis.incident.FaultState;
@@ -20,9 +21,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Turns the faults of one tenant into alerts. One search is enough to rebuild them after a restart.
- * What is remembered only bridges failed searches, and keeps an alert's labels when its culprit
- * moves. Thread-safe.
+ * Turns the faults of one tenant into alerts. What is remembered bridges failed searches, and keeps
+ * an alert firing when its fault moves to another culprit, becomes more severe or gets no requests.
+ * After a restart, that memory comes from Alertmanager. Thread-safe.
  */
 final class TenantAlerts {
 
@@ -56,6 +57,10 @@ final class TenantAlerts {
     private final TenantId tenant;
     private final Severity minSeverity;
     private final Map<Alert.Labels, Tracked> alerts = new LinkedHashMap<>();
+
+    /** The starts of the alerts from before a restart, until a search has shown their fault. */
+    private final Map<Alert.Labels, Instant> inherited = new HashMap<>();
+
     private boolean hasPolled;
 
     /**
@@ -66,9 +71,20 @@ final class TenantAlerts {
      */
     private record Tracked(FaultState fault, Instant startsAt, Instant seen, Instant until) {}
 
-    TenantAlerts(TenantId tenant, Severity minSeverity) {
+    /**
+     * Creates the alerts of a tenant.
+     *
+     * @param firing the starts of all tenants' alerts that fire in Alertmanager already
+     */
+    TenantAlerts(TenantId tenant, Severity minSeverity, Map<Alert.Labels, Instant> firing) {
         this.tenant = tenant;
         this.minSeverity = minSeverity;
+        inherited.putAll(
+                Maps.filterKeys(
+                        firing,
+                        one ->
+                                one.tenant().equals(tenant)
+                                        && one.severity().isAtLeast(minSeverity)));
     }
 
     /**
@@ -76,6 +92,10 @@ final class TenantAlerts {
      * is not passed, and so changes nothing.
      */
     synchronized boolean update(Poll poll, Instant now) {
+        inherited
+                .entrySet()
+                .removeIf(
+                        one -> adopt(one.getKey(), one.getValue(), poll, now) || poll.isComplete());
         Map<Alert.Labels, FaultState> found = new HashMap<>();
         for (FaultState fault : poll.faults()) {
             if (counts(fault, poll, now)) {
@@ -100,6 +120,16 @@ final class TenantAlerts {
         return hasNew;
     }
 
+    /**
+     * Continues an alert from before a restart if its fault is found, and returns whether it is.
+     * Otherwise the alert is left to expire, since another installation may have sent it.
+     */
+    private boolean adopt(Alert.Labels labels, Instant startsAt, Poll poll, Instant now) {
+        Optional<FaultState> fault = successor(labels, startsAt, poll);
+        fault.ifPresent(one -> alerts.put(labels, new Tracked(one, startsAt, now, now.plus(HOLD))));
+        return fault.isPresent();
+    }
+
     private boolean counts(FaultState fault, Poll poll, Instant now) {
         Alert.Labels labels = Alert.Labels.of(tenant, fault);
         boolean isKnown =
@@ -114,8 +144,9 @@ final class TenantAlerts {
                                     || poll.isComplete()
                                     || fault.kind() != IncidentKind.FEWER_CALLS;
                     case RECOVERED -> poll.isComplete();
-                    // These begin no alert, but one may be firing from before a restart. Old
-                    // slowdowns are rated in long steps, too roughly to page for them anew.
+                    // These begin no alert, but one may have fired before a restart that
+                    // Alertmanager did not list. Old slowdowns are rated in long steps, too roughly
+                    // to page for them anew.
                     case WITHOUT_TRAFFIC ->
                             isKnown || (isFirst && fault.severity() == Severity.CRITICAL);
                     case BASELINE -> isKnown || isFirst;
@@ -130,17 +161,7 @@ final class TenantAlerts {
     private void follow(
             Alert.Labels labels, Poll poll, Map<Alert.Labels, FaultState> found, Instant now) {
         Tracked known = alerts.get(labels);
-        Optional<FaultState> successor =
-                poll.faults().stream()
-                        .filter(one -> one.environment().equals(labels.environment()))
-                        .filter(one -> one.suspects().contains(labels.culprit()))
-                        .filter(
-                                one ->
-                                        one.severity().isAtLeast(labels.severity())
-                                                || one.kind() == labels.kind())
-                        .filter(one -> !one.end().isBefore(known.startsAt))
-                        .filter(one -> poll.isComplete() || one.phase() == Phase.ONGOING)
-                        .max(MOST_CURRENT);
+        Optional<FaultState> successor = successor(labels, known.startsAt, poll);
         if (successor.isPresent()) {
             Alert.Labels own = Alert.Labels.of(tenant, successor.get());
             if (own.severity() == labels.severity() && !isFiring(own, now)) {
@@ -151,6 +172,24 @@ final class TenantAlerts {
             Instant until = Comparators.min(known.until, known.seen.plus(HOLD));
             alerts.put(labels, new Tracked(known.fault, known.startsAt, known.seen, until));
         }
+    }
+
+    /** Returns the fault that an alert stands for now. */
+    private static Optional<FaultState> successor(
+            Alert.Labels labels, Instant startsAt, Poll poll) {
+        return poll.faults().stream()
+                .filter(one -> one.environment().equals(labels.environment()))
+                .filter(
+                        one ->
+                                one.culprit().equals(labels.culprit())
+                                        || one.suspects().contains(labels.culprit()))
+                .filter(
+                        one ->
+                                one.severity().isAtLeast(labels.severity())
+                                        || one.kind() == labels.kind())
+                .filter(one -> !one.end().isBefore(startsAt))
+                .filter(one -> poll.isComplete() || one.phase() == Phase.ONGOING)
+                .max(MOST_CURRENT);
     }
 
     private void track(Alert.Labels labels, FaultState fault, Instant now) {

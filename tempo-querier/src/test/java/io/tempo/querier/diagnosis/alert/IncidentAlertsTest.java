@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
 
@@ -50,12 +51,21 @@ class IncidentAlertsTest {
     private final SpanSource spans = new SpanSource().inBlocks(_ -> 0);
     private HttpServer server;
 
+    /** What Alertmanager lists. */
+    private volatile String firing = "[]";
+
     @BeforeEach
     void listen() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext(
                 "/",
                 request -> {
+                    if (request.getRequestMethod().equals("GET")) {
+                        request.sendResponseHeaders(200, 0);
+                        request.getResponseBody().write(firing.getBytes(StandardCharsets.UTF_8));
+                        request.close();
+                        return;
+                    }
                     String path = request.getRequestURI().getPath();
                     posts.add(
                             new Post(
@@ -119,6 +129,28 @@ class IncidentAlertsTest {
         assertThat(sent.getFirst().at("/labels/cause").asText()).matches("[0-9a-f]{6}");
         assertThat(sent.getLast().at("/annotations/services").asText())
                 .isEqualTo("billing, orders");
+    }
+
+    @Test
+    void aRestartedSenderContinuesOnlyItsOwnAlertsFromAlertmanager() throws Exception {
+        traffic(30, minute -> querying("shop", minute >= 20 ? "gone" : ""));
+        ObjectNode lower;
+        try (IncidentAlerts sender = sender("external_labels: {cluster: eu}")) {
+            lower = (ObjectNode) single(step(sender, 23));
+        }
+        lower.withObject("/labels").put("severity", "warning");
+        firing = "[{\"labels\": {\"tenant\": \"a/b\"}}, 1, " + lower + "]";
+        try (IncidentAlerts restarted = sender("external_labels: {cluster: eu}");
+                IncidentAlerts other = sender("external_labels: {cluster: us}")) {
+            assertThat(step(restarted, 24))
+                    .extracting(alert -> alert.at("/labels/severity").asText())
+                    .containsExactlyInAnyOrder("warning", "critical");
+            assertThat(step(other, 24)).hasSize(1);
+        }
+        firing = "<html>";
+        try (IncidentAlerts restarted = sender("")) {
+            assertThat(step(restarted, 25)).hasSize(1);
+        }
     }
 
     @Test

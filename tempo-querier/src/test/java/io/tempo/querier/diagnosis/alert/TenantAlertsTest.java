@@ -13,8 +13,10 @@ import org.junit.jupiter.api.Test;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Which alerts are due after a series of searches. Times are minutes. */
 class TenantAlertsTest {
@@ -22,7 +24,8 @@ class TenantAlertsTest {
     private static final Culprit CART = new Culprit("cart", "");
     private static final Culprit DATABASE = new Culprit("", "postgresql db/shop");
 
-    private final TenantAlerts alerts = new TenantAlerts(TenantId.SINGLE_TENANT, Severity.WARNING);
+    private TenantAlerts alerts =
+            new TenantAlerts(TenantId.SINGLE_TENANT, Severity.WARNING, Map.of());
 
     @Test
     void anAlertOutlastsItsFaultAndItsEndIsRepeated() {
@@ -133,6 +136,55 @@ class TenantAlertsTest {
                 .extracting(Alert::endsAt)
                 .containsExactly(at(1448));
         assertThat(poll(1460, errors(Phase.BASELINE, 1460))).isEmpty();
+    }
+
+    @Test
+    void theLowerAlertOfAnEscalatedFaultSurvivesARestart() {
+        poll(10, fault(IncidentKind.SLOWER, Severity.WARNING, CART, Phase.ONGOING, 10));
+        restart(poll(11, errors(Phase.ONGOING, 11)));
+        assertThat(poll(13, errors(Phase.ONGOING, 13)))
+                .extracting(Alert::endsAt)
+                .containsExactly(at(28), at(28));
+    }
+
+    @Test
+    void aCulpritThatHasMovedDoesNotPageAgainAfterARestart() {
+        FaultState traced =
+                fault(IncidentKind.ERRORS, Severity.CRITICAL, DATABASE, Phase.ONGOING, 11);
+        Alert first = poll(10, errors(Phase.ONGOING, 10)).getFirst();
+        restart(poll(11, traced));
+        assertThat(poll(13, traced)).extracting(Alert::labels).containsExactly(first.labels());
+    }
+
+    @Test
+    void aWarningWithoutTrafficSurvivesARestartAndAnIncompleteSearch() {
+        restart(poll(10, fault(IncidentKind.SLOWER, Severity.WARNING, CART, Phase.ONGOING, 10)));
+        alerts.update(new Poll(List.of(), List.of("a block")), at(19));
+        assertThat(
+                        poll(
+                                20,
+                                fault(
+                                        IncidentKind.SLOWER,
+                                        Severity.WARNING,
+                                        CART,
+                                        Phase.WITHOUT_TRAFFIC,
+                                        10)))
+                .extracting(Alert::endsAt)
+                .containsExactly(at(35));
+    }
+
+    @Test
+    void anAlertWhoseFaultIsNotFoundIsLeftAloneAfterARestart() {
+        restart(poll(10, errors(Phase.ONGOING, 10)));
+        assertThat(poll(12)).isEmpty();
+    }
+
+    private void restart(List<Alert> firing) {
+        alerts =
+                new TenantAlerts(
+                        TenantId.SINGLE_TENANT,
+                        Severity.WARNING,
+                        firing.stream().collect(Collectors.toMap(Alert::labels, Alert::startsAt)));
     }
 
     /** Returns what is due for an Alertmanager that has accepted everything a minute before. */
