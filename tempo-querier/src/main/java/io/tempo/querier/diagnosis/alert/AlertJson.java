@@ -38,6 +38,7 @@ final class AlertJson {
     private static final Pattern LABEL_NAME = Pattern.compile("[a-zA-Z_][a-zA-Z0-9_]*");
     private static final Pattern INVISIBLE =
             Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\s]+");
+    private static final Pattern URL_QUERY = Pattern.compile("(?<=[\\w/])\\?[\\w%.-]++=[^\\s”]*+");
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm 'UTC'").withZone(ZoneOffset.UTC);
     private static final int MAX_MESSAGE = 200;
@@ -227,11 +228,12 @@ final class AlertJson {
 
     /**
      * Replaces what chat systems take for mentions, links and code by similar characters.
-     * Alertmanager passes text on to them unescaped.
+     * Alertmanager passes text on to them unescaped. Drops the queries of URLs, which may hold
+     * tokens.
      */
     private static String plain(String text) {
         return INVISIBLE
-                .matcher(text)
+                .matcher(URL_QUERY.matcher(text).replaceAll("?…"))
                 .replaceAll(" ")
                 .replace('<', '‹')
                 .replace('>', '›')

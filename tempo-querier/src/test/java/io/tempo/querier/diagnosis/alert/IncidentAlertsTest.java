@@ -157,7 +157,9 @@ class IncidentAlertsTest {
     void anAlertHasTheMaskedMessageWithoutMarkupAndTheRelease() throws Exception {
         Call broken =
                 server("web", 5)
-                        .failing("no user ann@example.com <!channel> \u0001[x](y)")
+                        .failing(
+                                "no user ann@example.com <!channel> \u0001[x](y)"
+                                    + " /reset?token=abc&a=b")
                         .with(
                                 span ->
                                         span.addEventsBuilder()
@@ -172,7 +174,7 @@ class IncidentAlertsTest {
         try (IncidentAlerts sender = sender("")) {
             JsonNode annotations = single(step(sender, 23)).path("annotations");
             assertThat(annotations.path("summary").asText())
-                    .isEqualTo("web throws TypeError: “no user ‹id› ‹!channel› [x] (y)”");
+                    .isEqualTo("web throws TypeError: “no user ‹id› ‹!channel› [x] (y) /reset?…”");
             assertThat(annotations.path("description").asText())
                     .endsWith("It began with release 2.");
         }
