@@ -215,6 +215,20 @@ class DetectionRulesTest {
     }
 
     @Test
+    void moreRequestsMustBeMissingIfTheyComeInBursts() throws Exception {
+        IntFunction<GeneratedSeries> bursty =
+                seconds -> {
+                    GeneratedSeries series = pausing(5, seconds);
+                    for (int from = START; from < 0; from += 120) {
+                        series.add(REQUESTS, from, from + 60, 10);
+                    }
+                    return series;
+                };
+        assertThat(pausing(10, 60).at(NOW)).hasSize(1);
+        assertLimit(270, 360, bursty);
+    }
+
+    @Test
     void theRequestsMustBeMissingWithinAQuarterOfAnHour() throws Exception {
         assertLimit(60, 50, every -> new GeneratedSeries().add(REQUESTS, START, 0, every, 1, 1));
     }
