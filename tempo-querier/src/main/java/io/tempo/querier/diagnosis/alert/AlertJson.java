@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Writes and reads alerts in the form of Alertmanager's API v2. Thread-safe. */
 final class AlertJson {
@@ -98,14 +99,13 @@ final class AlertJson {
         Map<Alert.Labels, Instant> starts = new HashMap<>();
         for (JsonNode alert : JSON.readTree(body)) {
             try {
-                Alert.Labels labels = readLabels(alert.path("labels"));
-                ObjectNode own = JSON.createObjectNode();
-                writeLabels(labels, own);
-                // Alertmanager drops labels that are empty.
-                own.removeIf(value -> value.asText().isEmpty());
-                if (own.equals(alert.path("labels"))) {
-                    starts.put(labels, Instant.parse(alert.path("startsAt").asText()));
-                }
+                Instant start = Instant.parse(alert.path("startsAt").asText());
+                JsonNode json = alert.path("labels");
+                // The environment may be an external label, and not that of the fault.
+                Stream.of(json.path("environment").asText(), "")
+                        .map(environment -> readLabels(json, environment))
+                        .filter(labels -> isWrittenAs(labels, json))
+                        .forEach(labels -> starts.put(labels, start));
             } catch (IllegalArgumentException | DateTimeException _) {
                 // The alert is from another sender, or from release 0.8.
             }
@@ -113,11 +113,18 @@ final class AlertJson {
         return starts;
     }
 
-    private static Alert.Labels readLabels(JsonNode json) {
+    private boolean isWrittenAs(Alert.Labels labels, JsonNode json) {
+        ObjectNode own = JSON.createObjectNode();
+        writeLabels(labels, own);
+        // Alertmanager drops labels that are empty.
+        return own.removeIf(value -> value.asText().isEmpty()).equals(json);
+    }
+
+    private static Alert.Labels readLabels(JsonNode json, String environment) {
         String dependency = json.path("dependency").asText();
         return new Alert.Labels(
                 new TenantId(json.path("tenant").asText()),
-                json.path("environment").asText(),
+                environment,
                 IncidentKind.valueOf(json.path("kind").asText().toUpperCase(Locale.ROOT)),
                 new FaultState.Culprit(
                         dependency.isEmpty() ? json.path("service").asText() : "", dependency),

@@ -135,13 +135,13 @@ class IncidentAlertsTest {
     void aRestartedSenderContinuesOnlyItsOwnAlertsFromAlertmanager() throws Exception {
         traffic(30, minute -> querying("shop", minute >= 20 ? "gone" : ""));
         ObjectNode lower;
-        try (IncidentAlerts sender = sender("external_labels: {cluster: eu}")) {
+        try (IncidentAlerts sender = sender("external_labels: {environment: eu}")) {
             lower = (ObjectNode) single(step(sender, 23));
         }
         lower.withObject("/labels").put("severity", "warning");
         firing = "[{\"labels\": {\"tenant\": \"a/b\"}}, 1, " + lower + "]";
-        try (IncidentAlerts restarted = sender("external_labels: {cluster: eu}");
-                IncidentAlerts other = sender("external_labels: {cluster: us}")) {
+        try (IncidentAlerts restarted = sender("external_labels: {environment: eu}");
+                IncidentAlerts other = sender("external_labels: {environment: us}")) {
             assertThat(step(restarted, 24))
                     .extracting(alert -> alert.at("/labels/severity").asText())
                     .containsExactlyInAnyOrder("warning", "critical");
@@ -159,7 +159,7 @@ class IncidentAlertsTest {
                 server("web", 5)
                         .failing(
                                 "no user ann@example.com <!channel> \u0001[x](y)"
-                                    + " /reset?token=abc&a=b")
+                                        + " /reset?token=abc&a=b")
                         .with(
                                 span ->
                                         span.addEventsBuilder()
