@@ -203,7 +203,7 @@ export function Chart({
             {levels.map((level) => (
               <g class="grid">
                 <line x1={left} x2={width - RIGHT} y1={y(level)} y2={y(level)} />
-                <text x={left - 8} y={y(level) + 4} text-anchor="end">
+                <text x={left - 4} y={y(level) + 4} text-anchor="end">
                   {amount(level, unit)}
                 </text>
               </g>

@@ -1,19 +1,19 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import { askJson } from '../../api/client';
-import type { Incident, IncidentChart, Incidents } from '../../api/incidents';
+import { incidentsOf, type Incident, type IncidentChart, type Incidents } from '../../api/incidents';
 import type { Unit } from '../../api/metrics';
 import { tracesOf } from '../../api/search';
 import { visible } from '../../api/values';
 import { Chart } from '../../parts/Chart';
 import { factsOf, titleOf } from '../../parts/IncidentLines';
-import { changesLink, rangeOfIncident } from '../../parts/incidents';
+import { changesLink, periodOf, rangeOfIncident } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import { pause } from '../../state/clock';
 import type { Range } from '../../state/range';
-import { linkTo, show, type View } from '../../state/url';
+import { addressOf, linkTo, show, type View } from '../../state/url';
 import { ErrorDetails } from '../errors/ErrorDetails';
 import { newestFirst, Results } from '../search/Results';
 import { withKnown } from '../search/useSearch';
@@ -21,6 +21,8 @@ import { withKnown } from '../search/useSearch';
 const AGAIN_MILLIS = 30_000;
 /** The page keeps loading for this long after the end, since the fault may return. */
 const WATCHED_MILLIS = 15 * 60_000;
+/** An alert fires for up to so long. */
+const DAY_MILLIS = 24 * 3_600_000;
 const TRACES = 20;
 /** A silence has no traces of its own, so those of so many seconds before it are listed. */
 const BEFORE_SILENCE = 900;
@@ -70,6 +72,9 @@ export function IncidentPage({ view }: { view: View }) {
           <small class={`severity ${severity}`}>{severity}</small> {visible(titleOf(incident))}
         </h2>
         <p class="hint">{visible(factsOf(incident).join(' · '))}</p>
+        {!incident.ongoing && Date.now() - incident.endUnixMs < DAY_MILLIS && (
+          <Recurrence incident={incident} view={view} />
+        )}
         <p>{visible(`${incident.harm} · ${incident.figure}`)}</p>
         {incident.consequences.map((text) => (
           <p class="hint">{visible(text)}</p>
@@ -94,6 +99,28 @@ export function IncidentPage({ view }: { view: View }) {
       <Traces incident={incident} during={range} />
     </article>
   );
+}
+
+/** The link of an alert leads to the occurrence that paged. That one may have ended while the fault keeps returning. */
+function Recurrence({ incident, view }: { incident: Incident; view: View }) {
+  const { value } = useAnswer(
+    (signal) => {
+      const end = Math.ceil(Date.now() / 1000);
+      return incidentsOf(stagesOf(view.q ?? '').spans, { start: end - WATCHED_MILLIS / 1000, end }, signal);
+    },
+    [incident],
+    { inBackground: true },
+  );
+  const causeOf = ({ id }: Incident) => id.split('-').at(-1);
+  const latest = value?.incidents.find(
+    (one) => causeOf(one) === causeOf(incident) && one.startUnixMs > incident.endUnixMs,
+  );
+  return latest ? (
+    <p class="recurrence">
+      <b class="wrongs">This fault has returned:</b>{' '}
+      <a href={addressOf({ ...view, incident: latest.id })}>{periodOf(latest)}</a>
+    </p>
+  ) : null;
 }
 
 function Figure({ incident: { chart, cause, affectedQuery } }: { incident: Incident }) {

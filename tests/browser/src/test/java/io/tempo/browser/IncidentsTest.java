@@ -90,6 +90,27 @@ class IncidentsTest {
     }
 
     @Test
+    void anEndedIncidentSaysThatItsFaultHasReturned(Browser browser, @TempDir Path folder)
+            throws Exception {
+        long end = Instant.now().getEpochSecond();
+        Shop shop = new Shop(1);
+        for (int age = 1500; age > 0; age -= 2) {
+            Shop.Made request = shop.root("web", "GET /", (end - age) * 1_000_000_000, 20);
+            if (age < 120 || (age > 480 && age < 600)) {
+                request.fail("disk is full", null);
+            }
+            request.finish();
+        }
+        try (RunningTempo own = new RunningTempo(folder)) {
+            own.send(shop.request());
+            browser.open(own.address("/ui/?p=incidents"));
+            browser.click(".all-incidents .incident.ended", "disk is full");
+            browser.click(".recurrence a", "ongoing since");
+            browser.see(".incident-page header", "2 times since");
+        }
+    }
+
+    @Test
     void theTabLeadsToASlowdownWithItsChartAndTraces(Browser browser) {
         browser.open(lastHour);
         browser.click("nav a", "Incidents");
