@@ -14,6 +14,7 @@ import io.tempo.core.index.tracerows.SeriesKey.Kind;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -71,6 +72,49 @@ class GroupingRulesTest {
     }
 
     @Test
+    void aSymptomWithATenthOfTheHarmCanMoveTheStart() throws Exception {
+        for (int failed : List.of(8, 10)) {
+            GeneratedSeries series =
+                    twoServices()
+                            .add(key("web", Kind.CALLS, "cart", ""), START, NOW, 10)
+                            .add(failures("web", "", ""), 0, 300, 100)
+                            .add(failures("cart", "", ""), -30, 300, failed);
+            assertThat(only(series).start() - GeneratedSeries.ZERO)
+                    .isEqualTo(failed == 10 ? -30 : 0);
+        }
+    }
+
+    @Test
+    void slowdownsOfOneDatabaseMustOverlapByAThirdOfTheShorter() throws Exception {
+        for (int start : List.of(500, 510)) {
+            GeneratedSeries series = twoServices();
+            slow(series, keyOf("web", Kind.DATABASE, "postgresql", ""), 0, 600);
+            slow(series, keyOf("cart", Kind.DATABASE, "postgresql", ""), start, start + 300);
+            assertThat(series.at(NOW)).hasSize(start == 500 ? 1 : 2);
+        }
+    }
+
+    @Test
+    void overlappingErrorsOfOneCalleeAreOneIncident() throws Exception {
+        for (String peer : List.of("postgresql", "redis")) {
+            GeneratedSeries series =
+                    twoServices()
+                            .add(keyOf("web", Kind.FAILURES, "postgresql", "a"), 0, 600, 50)
+                            .add(keyOf("web", Kind.FAILURES, peer, "b"), 200, 400, 5);
+            assertThat(series.at(NOW)).as(peer).hasSize(peer.equals("redis") ? 2 : 1);
+        }
+    }
+
+    @Test
+    void timeLostBetweenServicesIsBlamedOnTheCallerOnlyIfTwoCalleesAreSlow() throws Exception {
+        GeneratedSeries series = twoServices();
+        slow(series, key("web", Kind.NETWORK, "cart", ""), 0, 300);
+        assertThat(only(series).fault().suspect(Anomaly.Kind.DELAY).name()).isEqualTo("cart");
+        slow(series, key("web", Kind.NETWORK, "stock", ""), 0, 300);
+        assertThat(only(series).fault().suspect(Anomaly.Kind.DELAY).name()).isEqualTo("web");
+    }
+
+    @Test
     void aVersionIsNewForAQuarterOfAnHour() throws Exception {
         assertThat(release(-900, 100)).contains("2");
         assertThat(release(-910, 100)).isEmpty();
@@ -86,20 +130,32 @@ class GroupingRulesTest {
         return new Period(GRID, start / 10, end / 10, true, 0);
     }
 
-    /** The failures of cart begin later than those of web, and end with them. */
-    private static GeneratedSeries bothFailing(int later) {
+    private static GeneratedSeries twoServices() {
         return new GeneratedSeries()
                 .add(key("web", Kind.REQUESTS), START, NOW, 100)
-                .add(key("cart", Kind.REQUESTS), START, NOW, 100)
+                .add(key("cart", Kind.REQUESTS), START, NOW, 100);
+    }
+
+    private static void slow(GeneratedSeries series, SeriesKey key, int from, int to) {
+        series.add(key, START, from, 10, 100, 10)
+                .add(key, from, to, 10, 100, 2000)
+                .add(key, to, NOW, 10, 100, 10);
+    }
+
+    private static SeriesKey keyOf(String service, Kind kind, String peer, String error) {
+        return new SeriesKey(service, "GET /", kind, peer, "", "", error, Deployment.UNKNOWN, 1);
+    }
+
+    /** The failures of cart begin later than those of web, and end with them. */
+    private static GeneratedSeries bothFailing(int later) {
+        return twoServices()
                 .add(failures("web", "", ""), 0, 300, 100)
                 .add(failures("cart", "", ""), later, 300, 100);
     }
 
     private static String leadingCaller(int failedInCart) throws Exception {
         GeneratedSeries series =
-                new GeneratedSeries()
-                        .add(key("web", Kind.REQUESTS), START, NOW, 100)
-                        .add(key("cart", Kind.REQUESTS), START, NOW, 100)
+                twoServices()
                         .add(failures("web", "postgresql", ""), 0, 300, 100)
                         .add(failures("cart", "postgresql", ""), 0, 300, failedInCart);
         return only(series).cause().subject().service();
