@@ -32,12 +32,17 @@ final class BlockMetaCodec {
 
     private BlockMetaCodec() {}
 
-    /** A meta for a job, whose lists of columns are added to where needed. */
-    static BlockMetaMessage encode(BlockMeta meta, JobMessage.Builder job) {
-        if (!meta.tenantId().equals(job.getTenant())) {
+    /**
+     * A meta for a job, whose lists of columns are added to where needed.
+     *
+     * @param tenant the one that the meta will be decoded with. In a query of several tenants, that
+     *     of a share can differ from the job's
+     */
+    static BlockMetaMessage encode(BlockMeta meta, String tenant, JobMessage.Builder job) {
+        if (!meta.tenantId().equals(tenant)) {
             throw new IllegalArgumentException(
                     "block %s of tenant %s in a job of tenant %s"
-                            .formatted(meta.blockId(), meta.tenantId(), job.getTenant()));
+                            .formatted(meta.blockId(), meta.tenantId(), tenant));
         }
         return BlockMetaMessage.newBuilder()
                 .setFormat(meta.format())

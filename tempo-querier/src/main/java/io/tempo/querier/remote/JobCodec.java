@@ -105,7 +105,7 @@ final class JobCodec {
             case Scope.StoredBlock stored ->
                     message.setBlock(
                             StoredBlockMessage.newBuilder()
-                                    .setMeta(BlockMetaCodec.encode(stored.meta(), job))
+                                    .setMeta(BlockMetaCodec.encode(stored.meta(), message.getTenant(), job))
                                     .setFromRowGroup(stored.fromRowGroup())
                                     .setToRowGroup(stored.toRowGroup())
                                     .setFromStripe(stored.stripes().from())
@@ -113,7 +113,7 @@ final class JobCodec {
             case Scope.Places places when places.recent().isEmpty() -> {
                 StoredBlocksMessage.Builder blocks = StoredBlocksMessage.newBuilder();
                 places.blocks()
-                        .forEach(meta -> blocks.addMetas(BlockMetaCodec.encode(meta, job)));
+                        .forEach(meta -> blocks.addMetas(BlockMetaCodec.encode(meta, message.getTenant(), job)));
                 message.setBlocks(blocks);
             }
             case Scope.Partitions recent -> message.setPartition(partitions(recent));

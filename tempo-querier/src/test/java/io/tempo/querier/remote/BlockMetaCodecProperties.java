@@ -60,7 +60,7 @@ final class BlockMetaCodecProperties {
                             number,
                             Math.floorMod(id, 3));
             metas.add(meta);
-            messages.add(BlockMetaCodec.encode(meta, job));
+            messages.add(BlockMetaCodec.encode(meta, "tenant", job));
         }
         JobMessage sent = job.build();
         assertThat(sent.getDedicatedColumnsCount()).isLessThanOrEqualTo(3);
@@ -94,10 +94,7 @@ final class BlockMetaCodecProperties {
     @Example
     void aBlockOfAnotherTenantIsNotPutInAJob() {
         BlockMeta meta = meta(new UUID(1, 1), Instant.EPOCH, Instant.EPOCH, 1, 5, 1);
-        assertThatThrownBy(
-                        () ->
-                                BlockMetaCodec.encode(
-                                        meta, JobMessage.newBuilder().setTenant("another")))
+        assertThatThrownBy(() -> BlockMetaCodec.encode(meta, "another", JobMessage.newBuilder()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("of tenant tenant in a job of tenant another");
     }

@@ -10,6 +10,7 @@ import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
@@ -18,6 +19,7 @@ import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SourceFragments;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TableVisitor;
 import io.tempo.querier.job.TagNamesTask;
@@ -57,6 +59,23 @@ final class JobExecutionTest {
         return outcome.getFailed().getKind();
     }
 
+    private static BlockMeta blockOf(String tenant) {
+        return new BlockMeta(
+                "vParquet5",
+                new UUID(0, 1),
+                tenant,
+                Instant.EPOCH,
+                Instant.EPOCH,
+                1,
+                1,
+                0,
+                3,
+                1,
+                1,
+                List.of(),
+                1);
+    }
+
     @Test
     void aTaskOfAnotherVersionIsRefusedInPlainWords() {
         RecentJobOutcome.Builder outcome =
@@ -70,26 +89,27 @@ final class JobExecutionTest {
 
     @Test
     void aJobKeepsItsStripes() {
-        BlockMeta meta =
-                new BlockMeta(
-                        "vParquet5",
-                        new UUID(0, 1),
-                        "t",
-                        Instant.EPOCH,
-                        Instant.EPOCH,
-                        1,
-                        1,
-                        0,
-                        3,
-                        1,
-                        1,
-                        List.of(),
-                        1);
+        BlockMeta meta = blockOf("t");
         for (Stripes stripes : List.of(new Stripes(0, 1), new Stripes(4, 6), Stripes.ALL)) {
             Scope scope = new Scope.StoredBlock(meta, 1, 2, stripes);
             Job job = new Job(new TenantId("t"), new Task.FindTraces(List.of()), scope);
             assertThat(JobCodec.decode(JobCodec.encode(job)).scope()).isEqualTo(scope);
         }
+    }
+
+    @Test
+    void aJobOnSplitTracesKeepsTheTenantOfEachBlock() {
+        List<SourceFragments> shares =
+                List.of(
+                        SourceFragments.of(new TenantId("a"), blockOf("a")),
+                        SourceFragments.of(new TenantId("b"), blockOf("b")));
+        Job job =
+                new Job(
+                        new TenantId("a"),
+                        new Task.FindSplit(2, 100, HashRange.ALL),
+                        new Scope.Shares(shares));
+
+        assertThat(JobCodec.decode(JobCodec.encode(job)).scope()).isEqualTo(job.scope());
     }
 
     @Test
