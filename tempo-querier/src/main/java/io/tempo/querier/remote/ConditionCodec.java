@@ -13,13 +13,25 @@ import java.util.List;
 /** The conditions of index jobs as messages. */
 final class ConditionCodec {
 
+    /**
+     * Protobuf parses 100 nested messages, and each level of a condition takes two. A deeper job
+     * would break the querier's connection, and with it the jobs of all other queries.
+     */
+    static final int MAX_DEPTH = 32;
+
     private ConditionCodec() {}
 
+    /** Encodes a condition. What is nested deeper than {@link #MAX_DEPTH} excludes nothing. */
     static ConditionMessage encode(Condition condition) {
+        return encode(condition, 0);
+    }
+
+    private static ConditionMessage encode(Condition condition, int depth) {
         ConditionMessage.Builder message = ConditionMessage.newBuilder();
         return (switch (condition) {
-                    case Condition.AllOf all -> message.setAllOf(encode(all.operands()));
-                    case Condition.AnyOf any -> message.setAnyOf(encode(any.operands()));
+                    case Condition.AllOf _, Condition.AnyOf _ when depth == MAX_DEPTH -> message;
+                    case Condition.AllOf all -> message.setAllOf(encode(all.operands(), depth));
+                    case Condition.AnyOf any -> message.setAnyOf(encode(any.operands(), depth));
                     case Condition.Exists exists -> message.setExists(exists.field());
                     case Condition.Comparison one ->
                             message.setComparison(
@@ -35,9 +47,9 @@ final class ConditionCodec {
                 .build();
     }
 
-    private static ConditionMessage.Operands.Builder encode(List<Condition> operands) {
+    private static ConditionMessage.Operands.Builder encode(List<Condition> operands, int depth) {
         return ConditionMessage.Operands.newBuilder()
-                .addAllOperands(operands.stream().map(ConditionCodec::encode).toList());
+                .addAllOperands(operands.stream().map(one -> encode(one, depth + 1)).toList());
     }
 
     /** Indexes compare all numbers as floats. */
