@@ -113,7 +113,8 @@ class BlockCheckTest {
         assertThat(BlockCheck.run(meta.withHashRange(narrower), block))
                 .singleElement()
                 .asString()
-                .contains("meta.json: 2 traces are outside its hashRange " + narrower.toText());
+                .contains("meta.json: 2 traces are outside its hashRange " + narrower.toText())
+                .contains("index.pb.zst");
     }
 
     @Test
