@@ -329,8 +329,18 @@ final class HashRangesTest {
     }
 
     @Test
+    void withTwoPartitionsQueriersJoinEachRange() throws Exception {
+        assertQueriersJoin(2);
+    }
+
+    @Test
+    @FullSuite
     void withSixteenPartitionsQueriersJoinEachRange() throws Exception {
-        IndexKit kit = store(spans, 4, _ -> 16, 2);
+        assertQueriersJoin(16);
+    }
+
+    private void assertQueriersJoin(int partitions) throws Exception {
+        IndexKit kit = store(spans, 4, _ -> partitions, 2);
         assertAnswers(kit);
 
         jobs.clear();
