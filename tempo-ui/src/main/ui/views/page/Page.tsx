@@ -1,4 +1,4 @@
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { later } from '../../parts/later';
 import { Loading } from '../../parts/Parts';
@@ -14,7 +14,9 @@ const TraceView = later(
   () => import('../trace/TraceView').then((view) => view.TraceView),
   <Loading text="Reading the trace …" />,
 );
+const Help = later(() => import('./Help').then((view) => view.Help));
 const VIEWS: Record<string, ReturnType<typeof later>> = {
+  incidents: later(() => import('../incidents/Incidents').then((view) => view.Incidents)),
   errors: later(() => import('../errors/Errors').then((view) => view.Errors)),
   changes: later(() => import('../changes/WhatChanged').then((view) => view.WhatChanged)),
   explore: later(() => import('../explore/Explore').then((view) => view.Explore)),
@@ -34,6 +36,11 @@ export function Page() {
   const view = useView();
   const settings = useSettings();
   const help = useRef<HTMLDialogElement>(null);
+  const [wasHelpOpened, setHelpOpened] = useState(false);
+  const openHelp = () => {
+    setHelpOpened(true);
+    help.current?.showModal();
+  };
   useEffect(() => {
     const pressed = (event: KeyboardEvent) => {
       const typing = event.target instanceof Element && event.target.closest('input, textarea, select, dialog');
@@ -48,7 +55,7 @@ export function Page() {
         const field = document.querySelector<HTMLElement>('#query, #find');
         (field?.shadowRoot?.querySelector<HTMLElement>('.cm-content') ?? field)?.focus();
       } else if (event.key === '?' && letters) {
-        help.current?.showModal();
+        openHelp();
       }
     };
     addEventListener('keydown', pressed);
@@ -56,7 +63,8 @@ export function Page() {
   }, []);
   const [nextTheme, theme] = THEMES[settings.theme];
   // Saved links may name the comparison as a tab of Explore.
-  const wanted = view.p === 'explore' && view.tab === 'explain' ? 'changes' : view.p;
+  const wanted =
+    view.p === 'explore' && view.tab === 'explain' ? 'changes' : (view.p ?? (view.incident && 'incidents'));
   const page = wanted && (wanted === 'trace' || VIEWS[wanted]) ? wanted : 'search';
   const tab = page === 'live' ? 'search' : page;
   const Shown = VIEWS[page] ?? Search;
@@ -97,48 +105,18 @@ export function Page() {
         >
           {settings.theme === 'light' ? '☀' : settings.theme === 'dark' ? '☾' : '◐'}
         </button>
-        <button
-          type="button"
-          class="quiet icon"
-          aria-label="Help"
-          title="Help"
-          onClick={() => help.current?.showModal()}
-        >
+        <button type="button" class="quiet icon" aria-label="Help" title="Help" onClick={openHelp}>
           ?
         </button>
       </header>
-      <main class={page} tabIndex={-1}>
+      <main class={page === 'incidents' ? 'incidents-view' : page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
         {LINKS.map(([name, text]) => name === tab && <h1 class="unseen">{text}</h1>)}
         {page === 'trace' ? <TraceView key={view.id} /> : isTraceQl && <Shown />}
       </main>
       <dialog ref={help} aria-labelledby="help-title">
         <h2 id="help-title">Help</h2>
-        <p>
-          Type words to find spans by their names, values and messages, <code>key=value</code> for one field, or
-          TraceQL, such as <code>{'{ status = error && duration > 1s }'}</code>. Every view is a link: copy the address
-          to share it.
-        </p>
-        <table>
-          <tbody>
-            {KEYS.map(([key, action]) => (
-              <tr>
-                <th scope="row">
-                  <kbd>{key}</kbd>
-                </th>
-                <td>{action}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={settings.letters === 'on'}
-            onChange={(event) => prefer({ letters: event.currentTarget.checked ? 'on' : 'off' })}
-          />
-          single keys work as above
-        </label>
+        {wasHelpOpened && <Help />}
         <form method="dialog">
           <button class="main">Close</button>
         </form>
@@ -156,19 +134,9 @@ function focusContent(): boolean {
 
 const LINKS = [
   ['search', 'Search'],
+  ['incidents', 'Incidents'],
   ['errors', 'Errors'],
   ['changes', 'Changes'],
   ['explore', 'Explore'],
   ['map', 'Map'],
 ] as const;
-
-const KEYS = [
-  ['/', 'go to the query, or in a trace to the search in it'],
-  ['↑ ↓', 'the result or span above or below'],
-  ['← →', 'fold or unfold the spans below a span'],
-  ['Enter', 'open or close the details of a span'],
-  ['n p', 'next or previous match'],
-  ['e', 'the cause of a failure, then the next error'],
-  ['+ − 0', 'in the map: zoom in, zoom out, fit'],
-  ['Esc', 'close the details'],
-];

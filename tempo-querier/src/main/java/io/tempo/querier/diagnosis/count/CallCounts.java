@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.count;
 
+import com.google.common.collect.Iterables;
+
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.counts.CountPlan;
 import io.tempo.core.index.tracerows.BoundarySpan;
@@ -11,6 +13,7 @@ import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.SpanKind;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,9 +28,11 @@ import java.util.function.ToDoubleFunction;
  */
 public final class CallCounts {
     private static final int GROUP_BYTES = 200;
+    private static final int KEY_BYTES = 24;
     private static final String UNKNOWN = new CallTarget(CallTarget.Kind.EXTERNAL, "", "").text();
 
     private final Map<Group, Histogram> groups = new HashMap<>();
+    private final List<Long> sharedIdTraces = new ArrayList<>();
 
     /**
      * The key under which spans are counted together.
@@ -60,6 +65,7 @@ public final class CallCounts {
 
     /** Adds the counts of other spans, each of which represents {@code weight} times as many. */
     public void add(CallCounts other, double weight) {
+        sharedIdTraces.addAll(other.sharedIdTraces);
         if (weight > 0) {
             other.groups.forEach(
                     (group, durations) ->
@@ -146,8 +152,19 @@ public final class CallCounts {
             }
             List<FragmentJoin.Fragment> fragments = join.fragments(trace);
             OrphanParents boundarySpans = new OrphanParents(fragments);
+            if (SharedIdCalls.areIn(boundarySpans)) {
+                sharedIdTraces.add(join.key(trace));
+            }
             Set<BoundarySpan> answered = new HashSet<>();
-            for (OrphanParents.Orphan orphan : boundarySpans.orphans()) {
+            List<OrphanParents.Orphan> misplaced = SharedIdCalls.misplacedServers(boundarySpans);
+            for (OrphanParents.Orphan server : misplaced) {
+                if (server.span().type().call() != null && plan.covers(server.span().second())) {
+                    Object source = fragments.get(server.fragment()).source().source();
+                    subtract(server.span(), weights.applyAsDouble(source));
+                }
+            }
+            for (OrphanParents.Orphan orphan :
+                    Iterables.concat(boundarySpans.orphans(), misplaced)) {
                 OrphanParents.Orphan found = boundarySpans.findParent(orphan);
                 if (found == null) {
                     continue;
@@ -184,6 +201,13 @@ public final class CallCounts {
         }
     }
 
+    /** The keys of the traces in which {@link #addLinks} has found {@link SharedIdCalls}. */
+    public KeyBloomFilter sharedIdTraces() {
+        KeyBloomFilter traces = new KeyBloomFilter(sharedIdTraces.size());
+        sharedIdTraces.forEach(traces::add);
+        return traces;
+    }
+
     private static boolean answers(SpanType child, SpanType parent) {
         return !child.service().equals(parent.service())
                 || ((child.kind() == SpanKind.SERVER || child.kind() == SpanKind.CLIENT)
@@ -215,6 +239,14 @@ public final class CallCounts {
                 .add(span.duration(), 1);
     }
 
+    private void subtract(BoundarySpan span, double weight) {
+        SpanType type = span.type();
+        if (weight != 0) {
+            histogramOf(new Group(type.service(), type.call(), -weight * type.adjustedCount()))
+                    .add(span.duration(), 1);
+        }
+    }
+
     private void takeBack(BoundarySpan span, double weight) {
         if (weight == 0) {
             return;
@@ -222,7 +254,7 @@ public final class CallCounts {
         SpanType type = span.type();
         SpanType.Call call = type.call();
         double each = weight * type.adjustedCount();
-        histogramOf(new Group(type.service(), call, -each)).add(span.duration(), 1);
+        subtract(span, weight);
         // A proxy's single span stands for two calls: the one that it receives, and the one that it
         // makes. Both were just subtracted, so add the received one again.
         if (!call.parentService().isEmpty() && !call.parentService().equals(type.service())) {
@@ -234,7 +266,8 @@ public final class CallCounts {
 
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
-        return groups.values().stream().mapToLong(one -> GROUP_BYTES + one.memoryBytes()).sum();
+        return groups.values().stream().mapToLong(one -> GROUP_BYTES + one.memoryBytes()).sum()
+                + (long) KEY_BYTES * sharedIdTraces.size();
     }
 
     /** Returns the message that sends these counts to another process. */
@@ -251,7 +284,7 @@ public final class CallCounts {
                                     .setWeight(group.weight);
                     durations.forEach((bucket, count) -> one.addBuckets(bucket).addCounts(count));
                 });
-        return message.build();
+        return message.addAllSharedIdTraces(sharedIdTraces).build();
     }
 
     /**
@@ -261,6 +294,7 @@ public final class CallCounts {
      */
     public static CallCounts of(RowsMessages.Calls message) throws IOException {
         CallCounts counts = new CallCounts();
+        counts.sharedIdTraces.addAll(message.getSharedIdTracesList());
         SpanOutcome[] outcomes = SpanOutcome.values();
         for (RowsMessages.Calls.Group one : message.getGroupsList()) {
             int outcome = RowsQueryCodec.index(one.getOutcome(), outcomes.length, "span outcome");

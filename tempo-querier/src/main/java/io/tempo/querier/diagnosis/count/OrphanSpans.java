@@ -129,7 +129,8 @@ public record OrphanSpans(
                 narrow(count.choice()),
                 count.plan(),
                 count.withCalls(),
-                count.parents().isEmpty() ? KeyBloomFilter.NONE : parents);
+                count.parents().isEmpty() ? KeyBloomFilter.NONE : parents,
+                count.withSharedIds());
     }
 
     private SelectedTraces narrow(SelectedTraces choice) {

@@ -135,8 +135,11 @@ public final class RowsQueryCodec {
     }
 
     static RowsMessages.CountSpansQuery message(CountSpans count) {
-        return RowsMessages.CountSpansQuery.newBuilder()
-                .setSelection(message(count.choice()))
+        RowsMessages.CountSpansQuery.Builder message = RowsMessages.CountSpansQuery.newBuilder();
+        if (!count.withSharedIds().isEmpty()) {
+            message.setWithSharedIds(count.withSharedIds().toMessage());
+        }
+        return message.setSelection(message(count.choice()))
                 .setPlan(message(count.plan()))
                 .setWithCalls(count.withCalls())
                 .setParents(count.parents().toMessage())
@@ -235,7 +238,8 @@ public final class RowsQueryCodec {
                 selection(message.getSelection()),
                 plan(message.getPlan()),
                 message.getWithCalls(),
-                KeyBloomFilter.of(message.getParents()));
+                KeyBloomFilter.of(message.getParents()),
+                KeyBloomFilter.of(message.getWithSharedIds()));
     }
 
     private static ListMatchingTraces query(RowsMessages.ListMatchingTracesQuery message)

@@ -381,7 +381,7 @@ public final class Population {
         if (operations == null && selection.isEverything()) {
             operations = sums(plan.of(Kind.ENTRY, Kind.INNER));
         } else if (operations == null) {
-            countSpans(true, false);
+            countSpans(true, false, KeyBloomFilter.NONE);
         }
         return operations;
     }
@@ -405,10 +405,16 @@ public final class Population {
 
     /** Counts the calls between the population's services, and the requests to each service. */
     public CallCounts calls() throws InterruptedException {
-        return countSpans(operations == null && !selection.isEverything(), true);
+        CallCounts calls =
+                countSpans(
+                        operations == null && !selection.isEverything(), true, KeyBloomFilter.NONE);
+        // Split traces with Zipkin's shared span ids need all their spans.
+        KeyBloomFilter withSharedIds = calls.sharedIdTraces();
+        return withSharedIds.isEmpty() ? calls : countSpans(false, true, withSharedIds);
     }
 
-    private CallCounts countSpans(boolean withOperations, boolean withCalls)
+    private CallCounts countSpans(
+            boolean withOperations, boolean withCalls, KeyBloomFilter withSharedIds)
             throws InterruptedException {
         CountPlan kinds = withOperations ? plan.of(Kind.ENTRY, Kind.INNER) : plan.of();
         SelectedTraces chosen = choice();
@@ -416,7 +422,7 @@ public final class Population {
                 withCalls ? range.listed().orphans().parents() : KeyBloomFilter.NONE;
         CountTable spans = new CountTable(kinds);
         CallCounts calls = new CallCounts();
-        CountSpans query = new CountSpans(chosen, kinds, withCalls, parents);
+        CountSpans query = new CountSpans(chosen, kinds, withCalls, parents, withSharedIds);
         if (range.isJoinedInQueriers() && !parents.isEmpty()) {
             range.join(
                     chosen.extent(),
