@@ -168,12 +168,17 @@ final class SearchRun {
     private List<PlannedJob> plan(SearchTask task) throws InterruptedException {
         BlockSelection selection = session.select(task);
         List<PlannedJob> scans = session.newestFirst(task, selection);
-        budget = SearchBudget.of(scans, asked.after(page.after(), 0), selection::longestNanos);
-        floorNanos = Math.max(floorNanos, budget.map(SearchBudget::floorNanos).orElse(0L));
+        Optional<SearchBudget> own =
+                SearchBudget.of(scans, asked.after(page.after(), 0), selection::longestNanos);
+        // Small blocks may share jobs differently in each round. The tightest budget counts.
+        if (own.isPresent() && own.get().floorNanos() >= floorNanos) {
+            budget = own;
+            floorNanos = own.get().floorNanos();
+        }
         // Finding the split traces would read all blocks. Those that a sample finds are still
         // joined.
         scansParts |= isSampled();
-        return budget.map(SearchBudget::scans).orElse(scans);
+        return own.map(SearchBudget::scans).orElse(scans);
     }
 
     private boolean isSampled() {
@@ -279,7 +284,15 @@ final class SearchRun {
     }
 
     private SearchAnswer finish(long moment, boolean isPaged) {
-        List<TopTraces.Kept> found = answer.kept();
+        // A whole trace can start before the floor although its matching fragment does not. It
+        // belongs to a later page: newer traces may be in the blocks that were not scanned.
+        List<TopTraces.Kept> found =
+                answer.kept().stream()
+                        .filter(
+                                trace ->
+                                        Long.compareUnsigned(trace.best().startNanos(), floorNanos)
+                                                >= 0)
+                        .toList();
         List<TraceMatch> traces = unshown(found);
         Set<TraceId> ids = traces.stream().map(TraceMatch::traceId).collect(Collectors.toSet());
         List<TracePosition> done =
