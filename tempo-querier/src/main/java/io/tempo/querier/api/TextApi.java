@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.MediaType;
 
+import io.tempo.core.tempopb.SearchResponse;
 import io.tempo.core.tempopb.SearchTagsV2Scope;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.Scope;
@@ -40,6 +41,9 @@ final class TextApi {
     private static final Duration SUGGESTION_TIME = Duration.ofSeconds(5);
 
     private static final String SCAN_LIMIT = "scan_traces=3000000";
+
+    private static final String PARTIAL_NOTE =
+            "Similar queries were tried on only a part of the time range.";
 
     private final SearchApi search;
     private final TagApi tags;
@@ -164,8 +168,11 @@ final class TextApi {
                 notes.add("There was no time to try all similar queries.");
                 break;
             }
-            if (finds(withScanLimit(alternative.query()), range, caller)) {
+            Reply<SearchResponse> reply = first(withScanLimit(alternative.query()), range, caller);
+            if (reply.message().getTracesCount() > 0) {
                 found.add(alternative);
+            } else if (!reply.unreadable().isEmpty() && !notes.contains(PARTIAL_NOTE)) {
+                notes.add(PARTIAL_NOTE);
             }
         }
         if (found.stream().noneMatch(TextApi::hasKnownAttribute)) {
@@ -190,9 +197,13 @@ final class TextApi {
 
     private boolean finds(String query, Parameters range, Caller caller)
             throws ApiException, InterruptedException {
+        return first(query, range, caller).message().getTracesCount() > 0;
+    }
+
+    private Reply<SearchResponse> first(String query, Parameters range, Caller caller)
+            throws ApiException, InterruptedException {
         Parameters first = range.timeRange().with("q", query).with("limit", 1);
-        return search.search(first, caller, PartialAnswers.unwanted()).message().getTracesCount()
-                > 0;
+        return search.search(first, caller, PartialAnswers.unwanted());
     }
 
     private KnownAttributes known(boolean areNeeded, Parameters range, Caller caller)
