@@ -1,33 +1,49 @@
 package io.tempo.querier.diagnosis.alert;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.hash.Hashing;
 
+import io.tempo.core.model.TenantId;
 import io.tempo.querier.diagnosis.incident.FaultState;
+import io.tempo.querier.diagnosis.incident.IncidentKind;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
+import io.tempo.querier.diagnosis.incident.Severity;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Writes alerts in the form of Alertmanager's API v2. Thread-safe. */
+/** Writes and reads alerts in the form of Alertmanager's API v2. Thread-safe. */
 final class AlertJson {
 
+    static final String ALERT_NAME = "TempoIncident";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
     private static final Pattern LABEL_NAME = Pattern.compile("[a-zA-Z_][a-zA-Z0-9_]*");
     private static final Pattern INVISIBLE =
             Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\s]+");
+    private static final Pattern URL_QUERY = Pattern.compile("(?<=[\\w/])\\?[\\w%.-]++=[^\\s”]*+");
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm 'UTC'").withZone(ZoneOffset.UTC);
     private static final int MAX_MESSAGE = 200;
+    private static final int MAX_SERVICES = 20;
 
     private final Map<String, String> externalLabels;
     private final Supplier<Optional<IncidentLinks>> links;
@@ -61,6 +77,7 @@ final class AlertJson {
                     json.putObject("annotations")
                             .put("summary", plain(summary(alert.latest())))
                             .put("description", plain(description(alert)));
+            putUnlessEmpty(annotations, "services", plain(servicesOf(alert.latest())));
             json.put("startsAt", alert.startsAt().toString())
                     .put("endsAt", alert.endsAt().toString());
             if (ui.isPresent()) {
@@ -72,16 +89,86 @@ final class AlertJson {
         return body.toString().getBytes(StandardCharsets.UTF_8);
     }
 
+    /**
+     * Returns the start of each alert in a list from Alertmanager that has exactly the labels that
+     * this writer would give it. Other installations may use the same Alertmanager.
+     *
+     * @throws IOException if the list is not JSON
+     */
+    Map<Alert.Labels, Instant> readStarts(byte[] body) throws IOException {
+        Map<Alert.Labels, Instant> starts = new HashMap<>();
+        for (JsonNode alert : JSON.readTree(body)) {
+            try {
+                Instant start = Instant.parse(alert.path("startsAt").asText());
+                JsonNode json = alert.path("labels");
+                // The environment may be an external label, and not that of the fault.
+                Stream.of(json.path("environment").asText(), "")
+                        .map(environment -> readLabels(json, environment))
+                        .filter(labels -> isWrittenAs(labels, json))
+                        .forEach(labels -> starts.put(labels, start));
+            } catch (IllegalArgumentException | DateTimeException _) {
+                // The alert is from another sender, or from release 0.8.
+            }
+        }
+        return starts;
+    }
+
+    private boolean isWrittenAs(Alert.Labels labels, JsonNode json) {
+        ObjectNode own = JSON.createObjectNode();
+        writeLabels(labels, own);
+        // Alertmanager drops labels that are empty.
+        return own.removeIf(value -> value.asText().isEmpty()).equals(json);
+    }
+
+    private static Alert.Labels readLabels(JsonNode json, String environment) {
+        String dependency = json.path("dependency").asText();
+        return new Alert.Labels(
+                new TenantId(json.path("tenant").asText()),
+                environment,
+                IncidentKind.valueOf(json.path("kind").asText().toUpperCase(Locale.ROOT)),
+                new FaultState.Culprit(
+                        dependency.isEmpty() ? json.path("service").asText() : "", dependency),
+                Severity.valueOf(json.path("severity").asText().toUpperCase(Locale.ROOT)));
+    }
+
     private void writeLabels(Alert.Labels labels, ObjectNode json) {
         externalLabels.forEach(json::put);
-        json.put("alertname", "TempoIncident")
+        json.put("alertname", ALERT_NAME)
                 .put("tenant", labels.tenant().value())
                 .put("severity", labels.severity().word())
                 .put("kind", labels.kind().word());
         putUnlessEmpty(json, "environment", labels.environment());
-        putUnlessEmpty(json, "service", labels.culprit().service());
         // Unlike the others, this name may come from a user, as the host of a webhook does.
-        putUnlessEmpty(json, "dependency", plain(labels.culprit().dependency()));
+        String dependency = plain(labels.culprit().dependency());
+        putUnlessEmpty(json, "dependency", dependency);
+        // Templates and group_by rely on this label, so a dependency has it too. Its callers
+        // would not be stable.
+        putUnlessEmpty(json, "service", labels.culprit().service() + dependency);
+        json.put("cause", causeOf(labels));
+    }
+
+    /** Returns six hexadecimal digits that stay the same when a fault becomes more severe. */
+    private static String causeOf(Alert.Labels labels) {
+        String fault =
+                String.join(
+                        " ",
+                        labels.kind().word(),
+                        labels.environment(),
+                        labels.culprit().service(),
+                        plain(labels.culprit().dependency()));
+        return Hashing.farmHashFingerprint64()
+                .hashString(fault, StandardCharsets.UTF_8)
+                .toString()
+                .substring(0, 6);
+    }
+
+    private static String servicesOf(FaultState fault) {
+        return fault.suspects().stream()
+                .map(FaultState.Culprit::service)
+                .filter(name -> !name.isEmpty())
+                .sorted()
+                .limit(MAX_SERVICES)
+                .collect(Collectors.joining(", "));
     }
 
     private static void putUnlessEmpty(ObjectNode json, String name, String value) {
@@ -148,11 +235,12 @@ final class AlertJson {
 
     /**
      * Replaces what chat systems take for mentions, links and code by similar characters.
-     * Alertmanager passes text on to them unescaped.
+     * Alertmanager passes text on to them unescaped. Drops the queries of URLs, which may hold
+     * tokens.
      */
     private static String plain(String text) {
         return INVISIBLE
-                .matcher(text)
+                .matcher(URL_QUERY.matcher(text).replaceAll("?…"))
                 .replaceAll(" ")
                 .replace('<', '‹')
                 .replace('>', '›')

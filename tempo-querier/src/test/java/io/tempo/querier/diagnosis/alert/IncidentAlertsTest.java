@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
 
@@ -50,12 +51,21 @@ class IncidentAlertsTest {
     private final SpanSource spans = new SpanSource().inBlocks(_ -> 0);
     private HttpServer server;
 
+    /** What Alertmanager lists. */
+    private volatile String firing = "[]";
+
     @BeforeEach
     void listen() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext(
                 "/",
                 request -> {
+                    if (request.getRequestMethod().equals("GET")) {
+                        request.sendResponseHeaders(200, 0);
+                        request.getResponseBody().write(firing.getBytes(StandardCharsets.UTF_8));
+                        request.close();
+                        return;
+                    }
                     String path = request.getRequestURI().getPath();
                     posts.add(
                             new Post(
@@ -113,15 +123,43 @@ class IncidentAlertsTest {
                         JSON.readTree(
                                 """
                                 {"alertname": "TempoIncident", "tenant": "single-tenant", "severity": "critical",
-                                 "kind": "errors", "dependency": "postgresql"}
-                                """));
+                                 "kind": "errors", "service": "postgresql", "dependency": "postgresql", "cause": "%s"}
+                                """
+                                        .formatted(sent.getFirst().at("/labels/cause").asText())));
+        assertThat(sent.getFirst().at("/labels/cause").asText()).matches("[0-9a-f]{6}");
+        assertThat(sent.getLast().at("/annotations/services").asText())
+                .isEqualTo("billing, orders");
+    }
+
+    @Test
+    void aRestartedSenderContinuesOnlyItsOwnAlertsFromAlertmanager() throws Exception {
+        traffic(30, minute -> querying("shop", minute >= 20 ? "gone" : ""));
+        ObjectNode lower;
+        try (IncidentAlerts sender = sender("external_labels: {environment: eu}")) {
+            lower = (ObjectNode) single(step(sender, 23));
+        }
+        lower.withObject("/labels").put("severity", "warning");
+        firing = "[{\"labels\": {\"tenant\": \"a/b\"}}, 1, " + lower + "]";
+        try (IncidentAlerts restarted = sender("external_labels: {environment: eu}");
+                IncidentAlerts other = sender("external_labels: {environment: us}")) {
+            assertThat(step(restarted, 24))
+                    .extracting(alert -> alert.at("/labels/severity").asText())
+                    .containsExactlyInAnyOrder("warning", "critical");
+            assertThat(step(other, 24)).hasSize(1);
+        }
+        firing = "<html>";
+        try (IncidentAlerts restarted = sender("")) {
+            assertThat(step(restarted, 25)).hasSize(1);
+        }
     }
 
     @Test
     void anAlertHasTheMaskedMessageWithoutMarkupAndTheRelease() throws Exception {
         Call broken =
                 server("web", 5)
-                        .failing("no user ann@example.com <!channel> \u0001[x](y)")
+                        .failing(
+                                "no user ann@example.com <!channel> \u0001[x](y)"
+                                        + " /reset?token=abc&a=b")
                         .with(
                                 span ->
                                         span.addEventsBuilder()
@@ -136,7 +174,7 @@ class IncidentAlertsTest {
         try (IncidentAlerts sender = sender("")) {
             JsonNode annotations = single(step(sender, 23)).path("annotations");
             assertThat(annotations.path("summary").asText())
-                    .isEqualTo("web throws TypeError: “no user ‹id› ‹!channel› [x] (y)”");
+                    .isEqualTo("web throws TypeError: “no user ‹id› ‹!channel› [x] (y) /reset?…”");
             assertThat(annotations.path("description").asText())
                     .endsWith("It began with release 2.");
         }
