@@ -58,7 +58,8 @@ class BoundedPagesTest {
                 matches.add(new Match(id, offset));
             }
         }
-        matches.sort(Comparator.comparingLong(Match::second).reversed().thenComparing(Match::id));
+        matches.sort(
+                Comparator.comparingLong(Match::second).reversed().thenComparingLong(Match::id));
         for (TracesData.Builder block : blocks) {
             kit.write(
                     TraceColumns.of(block.build()),
