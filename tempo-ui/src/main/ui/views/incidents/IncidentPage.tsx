@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { askJson } from '../../api/client';
 import { incidentsOf, type Incident, type IncidentChart, type Incidents } from '../../api/incidents';
 import type { Unit } from '../../api/metrics';
-import { tracesOf } from '../../api/search';
+import { search as searchTraces, type SearchAnswer } from '../../api/search';
 import { visible } from '../../api/values';
 import { Chart } from '../../parts/Chart';
 import { factsOf, titleOf } from '../../parts/IncidentLines';
@@ -150,8 +150,15 @@ function Traces({ incident, during }: { incident: Incident; during: Range }) {
   const isSilence = incident.kind === 'fewer_calls';
   const range = isSilence ? { start: during.start - BEFORE_SILENCE, end: during.end } : during;
   const search = { q: incident.affectedQuery, start: String(range.start), end: String(range.end) };
-  const { value: traces, failure } = useAnswer(
-    (signal) => tracesOf({ query: withKnown(`${search.q} with (most_recent=true)`), range, limit: TRACES }, signal),
+  const { value: found, failure } = useAnswer(
+    async (signal) => {
+      const query = withKnown(`${search.q} with (most_recent=true)`);
+      let last: SearchAnswer = {};
+      for await (const soFar of searchTraces({ query, range, limit: TRACES }, signal)) {
+        last = soFar;
+      }
+      return last;
+    },
     [search.q, range.start, range.end],
     { inBackground: true },
   );
@@ -164,8 +171,9 @@ function Traces({ incident, during }: { incident: Incident; during: Range }) {
         </small>
       </h3>
       {failure !== undefined && <Problem failure={failure} />}
-      {!traces && failure === undefined && <Loading text="Searching …" />}
-      {traces && <Results traces={newestFirst(traces)} view={search} />}
+      {!found && failure === undefined && <Loading text="Searching …" />}
+      {found?.message && <p class="hint">{visible(`The list is partial: ${found.message}.`)}</p>}
+      {found && <Results traces={newestFirst(found.traces ?? [])} view={search} />}
     </section>
   );
 }

@@ -122,6 +122,6 @@ public final class FrontendMetrics {
                 .record(Duration.ofNanos(query.elapsedNanos()));
         queueDuration.record(Duration.ofNanos(query.queuedNanos()));
         retries.record(again);
-        partialAnswers.increment(work.unreadable().isEmpty() ? 0 : 1);
+        partialAnswers.increment(work.hasFailedReads() ? 1 : 0);
     }
 }

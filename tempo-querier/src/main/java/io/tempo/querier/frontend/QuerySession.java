@@ -56,6 +56,7 @@ final class QuerySession implements AutoCloseable {
     private final SessionIndexJobs indexJobs;
     private final List<Sources> sources = new ArrayList<>();
     private final TreeSet<String> missing = new TreeSet<>();
+    private final TreeSet<String> overBudget = new TreeSet<>();
     private final Set<UUID> notDeleted = new HashSet<>();
     private int beginnings = 1;
     private QueryRun.Progress ended = NOTHING;
@@ -140,6 +141,7 @@ final class QuerySession implements AutoCloseable {
     private void beginAnew(String reason) {
         closeSources();
         missing.clear();
+        overBudget.clear();
         ended = new QueryRun.Progress(0, 0, JobWork.NONE.plusSteps(ended.work().steps()));
         ranAgain(reason);
         beginnings++;
@@ -347,10 +349,14 @@ final class QuerySession implements AutoCloseable {
         missing.add(what);
     }
 
-    /** Notes jobs that were planned but not run. They count as not completed. */
+    /**
+     * Marks the response as partial because the query has reached its scan budget.
+     *
+     * @param jobs planned but not run; they count as not completed
+     */
     void leftOut(int jobs, String reason) {
         ended = plus(ended, new QueryRun.Progress(jobs, 0, JobWork.NONE));
-        lacks(reason);
+        overBudget.add(reason);
     }
 
     /** The most memory that the answer may take. */
@@ -419,6 +425,8 @@ final class QuerySession implements AutoCloseable {
         TreeSet<String> unreadable = new TreeSet<>(missing);
         sources.forEach(s -> unreadable.addAll(s.missing()));
         unreadable.addAll(all.work().unreadable());
+        boolean hasFailedReads = !unreadable.isEmpty();
+        unreadable.addAll(overBudget);
         return new QueryWork(
                 all.jobs(),
                 all.completedJobs(),
@@ -427,7 +435,8 @@ final class QuerySession implements AutoCloseable {
                         .flatMap(s -> s.blocks().stream())
                         .mapToLong(meta -> meta.size())
                         .sum(),
-                all.work().withUnreadable(List.copyOf(unreadable)));
+                all.work().withUnreadable(List.copyOf(unreadable)),
+                hasFailedReads);
     }
 
     /** In one form or another the answer is in memory until the client has it. */

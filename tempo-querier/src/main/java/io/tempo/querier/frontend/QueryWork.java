@@ -12,8 +12,9 @@ import java.util.List;
  * @param blocks blocks among the sources
  * @param blockBytes size of those blocks
  * @param work what queriers did; the answer is partial if it names anything unreadable
+ * @param hasFailedReads whether it is partial for another reason than the query's scan budget
  */
-public record QueryWork(int jobs, int completedJobs, int blocks, long blockBytes, JobWork work) {
+public record QueryWork(int jobs, int completedJobs, int blocks, long blockBytes, JobWork work, boolean hasFailedReads) {
 
     public List<String> unreadable() {
         return work.unreadable();

@@ -306,7 +306,7 @@ final class SearchRun {
         boolean isFull = found.size() == capacity || done.size() < found.size();
         boolean endsAtFloor = !isFull && floorNanos > 0;
         if (endsAtFloor || isSampled()) {
-            budget.map(SearchBudget::warning).ifPresent(session::lacks);
+            budget.ifPresent(reached -> session.leftOut(0, reached.warning()));
         }
         Optional<SearchPage> next = Optional.empty();
         if (isPaged && (isFull || endsAtFloor)) {

@@ -129,7 +129,7 @@ final class QueryReportTest {
                 }
             }
         }
-        report.ended(FrontendKit.query(), new QueryWork(15_000, 15_000, places, 1, work));
+        report.ended(FrontendKit.query(), new QueryWork(15_000, 15_000, places, 1, work, false));
         JsonNode jobs = json(report).path("jobs");
         assertThat(jobs.path("places")).hasSize(QueryReport.MAX_SOURCES);
         JsonNode one = jobs.path("places").path(7);

@@ -99,6 +99,9 @@ class ScanLimitTest {
                     .singleElement()
                     .asString()
                     .contains("longest traces");
+            assertThat(sample.work().hasFailedReads())
+                    .as("counts for TempoAnswersPartial")
+                    .isFalse();
             assertThat(sample.work().jobs()).isLessThan(whole.work().jobs() / 2);
         }
     }

@@ -38,7 +38,7 @@ class DocumentationTest {
     @Test
     void everyHonouredKeyIsListedWithItsDefault() throws IOException {
         String keys = document();
-        keys = keys.substring(keys.indexOf("\n## Keys"), keys.indexOf("\n## Limits of single"));
+        keys = keys.substring(keys.indexOf("\n## Keys"), keys.indexOf("\n## Per-tenant overrides"));
         Map<String, String> listed = new TreeMap<>();
         
         for (String line : keys.split("\n")) {
