@@ -28,6 +28,9 @@ record RetentionQuery(
         boolean mayBePartial,
         Consumer<JsonNode> check) {
 
+    /** The hints of the web UI, with a place for more. */
+    private static final String SCAN_LIMIT = " with (scan_traces=20000000%s)";
+
     /** The web UI's step for ranges of over four days. Grafana leaves the step to the server. */
     private static final String UI_STEP = "step=2h&";
 
@@ -127,7 +130,9 @@ record RetentionQuery(
 
     private static void addPages(Adder queries, RetentionData data) {
         queries.add(
-                "UI: traces with errors", search("{ status = error }"), hasAtLeast("/traces", 20));
+                "UI: traces with errors",
+                search("{ status = error }" + SCAN_LIMIT.formatted("")),
+                hasAtLeast("/traces", 20));
         queries.add(
                 "UI: requests",
                 "/api/requests?",
@@ -144,19 +149,19 @@ record RetentionQuery(
 
     /** The requests of the web UI that no index answers, and those with which it starts. */
     private static void addLimited(Adder queries) {
-        String limit = " with (scan_traces=20000000%s)";
         queries.add(
                 "UI: list without a match",
-                search("{ kind = server && kind = client }" + limit.formatted("")) + "page=first&",
+                search("{ kind = server && kind = client }" + SCAN_LIMIT.formatted(""))
+                        + "page=first&",
                 hasField("nextPage"));
         queries.add(
                 "UI: longest traces",
-                search("{ }" + limit.formatted(", order=\"duration\"")),
+                search("{ }" + SCAN_LIMIT.formatted(", order=\"duration\"")),
                 hasAtLeast("/traces", 20));
         queries.add(
                 "UI: compare",
                 "/api/metrics/query?"
-                        + query("{ } | compare({ status = error })" + limit.formatted("")),
+                        + query("{ } | compare({ status = error })" + SCAN_LIMIT.formatted("")),
                 has("/series", OUTAGE_SERVICE));
         queries.add(
                 "UI: settings",
