@@ -60,9 +60,11 @@ storage:
       secret_key: ${S3_SECRET_KEY:-}
       insecure: ${S3_INSECURE:-false}
 
-# For -target=metrics-generator: docs/metrics-from-traces.md
 overrides:
   defaults:
+    # These default limits apply to each tenant; raise them for a large one.
+    # ingestion: {rate_limit_bytes: 30000000, burst_size_bytes: 30000000, max_traces_per_user: 10000}
+    # For -target=metrics-generator: docs/metrics-from-traces.md
     metrics_generator:
       processors: [service-graphs, span-metrics]
 # metrics_generator:

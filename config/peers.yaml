@@ -46,6 +46,8 @@ overrides:
       # The limit is shared by all replicas.
       rate_strategy: global
       rate_limit_bytes: 100000000
+      # Live traces of a tenant on each replica; 0 for no limit.
+      # max_traces_per_user: 10000
     metrics_generator:
       # Scrape /generator/metrics of each replica, not through the load balancer.
       processors: [service-graphs, span-metrics]
