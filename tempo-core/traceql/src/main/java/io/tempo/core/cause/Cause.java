@@ -2,6 +2,8 @@ package io.tempo.core.cause;
 
 import static io.tempo.core.cause.SpanTree.NONE;
 
+import com.google.common.primitives.Ints;
+
 import io.tempo.core.cause.ErrorPropagation.Failure;
 import io.tempo.core.traceql.SpanKind;
 
@@ -65,7 +67,7 @@ final class Cause {
         this.tree = tree;
         this.texts = texts;
         boolean hasFailures =
-                tree.roots().length > 0 && Arrays.stream(tree.spans()).anyMatch(tree::hasFailed);
+                tree.roots().length > 0 && SpanTree.any(tree.spans(), tree::hasFailed);
         propagation = hasFailures ? new ErrorPropagation(tree, texts) : null;
         if (hasFailures) {
             judgeFailures();
@@ -76,7 +78,7 @@ final class Cause {
     }
 
     private void judgeFailures() {
-        Arrays.stream(tree.spans()).filter(propagation::isOrigin).forEach(origins::add);
+        origins.addAll(Ints.asList(SpanTree.filter(tree.spans(), propagation::isOrigin)));
         findTimeouts();
         outcome = Outcome.HANDLED;
         judgeRoot();
@@ -248,10 +250,12 @@ final class Cause {
     }
 
     private List<Failure> notRepeated(int[] siblings) {
-        return propagation.notRetried(siblings).stream()
-                .filter(one -> !propagation.succeededLater(one.span()))
-                .filter(one -> !propagation.succeededLater(one.error().span()))
-                .toList();
+        List<Failure> failed = propagation.notRetried(siblings);
+        failed.removeIf(
+                one ->
+                        propagation.succeededLater(one.span())
+                                || propagation.succeededLater(one.error().span()));
+        return failed;
     }
 
     /**
@@ -354,7 +358,10 @@ final class Cause {
         // Skip a time-out that lies below another one, so that each span is examined once.
         Set<Integer> examined = new HashSet<>();
         for (int origin : tree.downFrom(tree.roots())) {
-            if (!origins.contains(origin) || examined.contains(origin)) {
+            // What a span without children gave up on is not in the trace.
+            if (tree.children(origin).length == 0
+                    || !origins.contains(origin)
+                    || examined.contains(origin)) {
                 continue;
             }
             SpanError error = SpanError.ofSpanAlone(tree, texts, origin);
@@ -362,7 +369,7 @@ final class Cause {
                     || error.isUnansweredCall()
                     || error.isHangUp()
                     || lacksClientSpan(origin)) {
-                examined.addAll(tree.downFrom(origin));
+                examined.addAll(Ints.asList(tree.downFrom(origin)));
                 Set<Integer> running =
                         runningAtEndOf(
                                 origin,

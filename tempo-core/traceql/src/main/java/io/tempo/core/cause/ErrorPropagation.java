@@ -5,19 +5,19 @@ import static io.tempo.core.cause.SpanTree.NONE;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.traceql.SpanKind;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Follows the errors of a trace upwards, and decides for each span whether it passes on the error
@@ -79,11 +79,8 @@ final class ErrorPropagation {
      */
     private final Set<Integer> doubtful = new HashSet<>();
 
-    /**
-     * The spans that call another process, and their ancestors. A call that only cleans up, such as
-     * a rollback, does not count.
-     */
-    private final Set<Integer> calling = new HashSet<>();
+    /** Caches {@link #isCalling}, which only the spans around an error are asked for. */
+    private final Map<Integer, Boolean> calling = new HashMap<>();
 
     /** The last successful consumer of each message; null until it is needed. */
     private Map<Call, Integer> attempts;
@@ -115,11 +112,12 @@ final class ErrorPropagation {
     ErrorPropagation(SpanTree tree, SpanTexts texts) {
         this.tree = tree;
         this.texts = texts;
-        for (int span : tree.downFrom(tree.roots()).reversed()) {
-            if (isCalling(span)) {
-                calling.add(span);
+        int[] spans = tree.downFrom(tree.roots());
+        IntPredicate hasErrorBelow = span -> failures.containsKey(span) || passedOver(span);
+        for (int i = spans.length - 1; i >= 0; i--) {
+            if (tree.hasFailed(spans[i]) || SpanTree.any(tree.children(spans[i]), hasErrorBelow)) {
+                examine(spans[i]);
             }
-            examine(span);
         }
     }
 
@@ -176,7 +174,7 @@ final class ErrorPropagation {
 
     /** The children of a span that call another process, or have such a span below them. */
     int[] callsOf(int span) {
-        return Arrays.stream(tree.children(span)).filter(calling::contains).toArray();
+        return SpanTree.filter(tree.children(span), this::isCalling);
     }
 
     /**
@@ -184,16 +182,38 @@ final class ErrorPropagation {
      * another successful call.
      */
     List<Failure> notRecovered(int span) {
-        int lastCall = lastCall(span, child -> !failures.containsKey(child));
-        return notRetried(tree.children(span)).stream()
-                .filter(child -> !wentOn(child, lastCall))
-                .toList();
+        List<Failure> failed = notRetried(tree.children(span));
+        int lastCall =
+                failed.isEmpty() ? NONE : lastCall(span, child -> !failures.containsKey(child));
+        failed.removeIf(child -> wentOn(child, lastCall));
+        return failed;
     }
 
+    /**
+     * Whether a span calls another process, or has such a span below it. A call that only cleans
+     * up, such as a rollback, does not count.
+     */
     private boolean isCalling(int span) {
-        return (tree.isOutgoing(span) || tree.is(span, SpanKind.UNSPECIFIED))
-                ? !isCleanup(span)
-                : callsOf(span).length > 0 && !isSettlement(span);
+        // A trace may be too deep for recursion.
+        Deque<Integer> open = new ArrayDeque<>(4);
+        open.push(span);
+        while (!calling.containsKey(span)) {
+            int next = open.getFirst();
+            if (tree.isOutgoing(next) || tree.is(next, SpanKind.UNSPECIFIED)) {
+                calling.put(open.pop(), !isCleanup(next));
+                continue;
+            }
+            int[] children = tree.children(next);
+            int[] unknown = SpanTree.filter(children, child -> !calling.containsKey(child));
+            for (int child : unknown) {
+                open.push(child);
+            }
+            if (unknown.length == 0) {
+                calling.put(
+                        open.pop(), SpanTree.any(children, calling::get) && !isSettlement(next));
+            }
+        }
+        return calling.get(span);
     }
 
     private boolean isCleanup(int span) {
@@ -211,20 +231,15 @@ final class ErrorPropagation {
 
     private void examine(int span) {
         List<Failure> suspects = notRetried(tree.children(span));
-        Optional<Failure> earlier =
-                Stream.concat(
-                                suspects.stream().filter(child -> !child.error().isRefusal()),
-                                Arrays.stream(tree.children(span))
-                                        .mapToObj(passedOver::get)
-                                        .filter(Objects::nonNull))
-                        .max(Comparator.comparingLong(child -> tree.end(child.span())));
+        Optional<Failure> earlier = lastErrorBelow(span, suspects);
         if (!tree.hasFailed(span)
                 && ((suspects.isEmpty() && earlier.isEmpty()) || reportsSuccess(span))) {
             return;
         }
         SpanError own = SpanError.ofSpanAlone(tree, texts, span);
-        int lastCall = lastCall(span, child -> !failures.containsKey(child));
-        int lastAttempt = lastCall(span, _ -> true);
+        int lastCall =
+                suspects.isEmpty() ? NONE : lastCall(span, child -> !failures.containsKey(child));
+        int lastAttempt = suspects.isEmpty() ? NONE : lastCall(span, _ -> true);
         suspects.removeIf(
                 child ->
                         wasHandled(child, own, child.error().isRefusal() ? lastAttempt : lastCall));
@@ -246,6 +261,22 @@ final class ErrorPropagation {
         } else if (!onlySendsResponse(own)) {
             failures.put(span, new Failure(span, own, own, List.of(), false));
         }
+    }
+
+    /** Of the suspects that are not refusals, and the errors that children passed over. */
+    private Optional<Failure> lastErrorBelow(int span, List<Failure> suspects) {
+        Failure last = null;
+        for (Failure child : suspects) {
+            last = child.error().isRefusal() ? last : later(last, child);
+        }
+        for (int child : tree.children(span)) {
+            last = passedOver(child) ? later(last, passedOver.get(child)) : last;
+        }
+        return Optional.ofNullable(last);
+    }
+
+    private Failure later(Failure first, Failure second) {
+        return first == null || tree.end(second.span()) > tree.end(first.span()) ? second : first;
     }
 
     private void keepFitting(List<Failure> suspects, SpanError own) {
@@ -299,7 +330,7 @@ final class ErrorPropagation {
         return siblings.length > MAX_DEPTH
                 ? Long.MIN_VALUE
                 : Arrays.stream(siblings)
-                        .filter(other -> calling.contains(other) && !failures.containsKey(other))
+                        .filter(other -> !failures.containsKey(other) && isCalling(other))
                         .filter(other -> tree.overlap(other, call) && tree.end(other) <= until)
                         .mapToLong(tree::end)
                         .max()
@@ -385,9 +416,13 @@ final class ErrorPropagation {
     }
 
     private int lastCall(int span, IntPredicate wanted) {
-        return Arrays.stream(tree.children(span))
-                .filter(child -> calling.contains(child) && wanted.test(child))
-                .reduce(NONE, (_, later) -> later);
+        int[] children = tree.children(span);
+        for (int i = children.length - 1; i >= 0; i--) {
+            if (wanted.test(children[i]) && isCalling(children[i])) {
+                return children[i];
+            }
+        }
+        return NONE;
     }
 
     /** Whether a child failed only after its parent had timed out, or because of that time-out. */
@@ -441,7 +476,7 @@ final class ErrorPropagation {
      */
     List<Failure> notRetried(int[] siblings) {
         List<Failure> failed = new ArrayList<>();
-        if (Arrays.stream(siblings).noneMatch(failures::containsKey)) {
+        if (!SpanTree.any(siblings, failures::containsKey)) {
             return failed;
         }
         // Reading a call's attributes is costly, and only a call with the name of a failed one can
@@ -469,6 +504,9 @@ final class ErrorPropagation {
             } else if (success == null || !isRetry(success, span)) {
                 failed.add(failures.get(span));
             }
+        }
+        if (failed.size() < 2) {
+            return failed;
         }
         failed.sort(
                 Comparator.comparing((Failure one) -> one.error().isCancellation())
@@ -547,7 +585,6 @@ final class ErrorPropagation {
      * later one counts only if it makes a call.
      */
     private boolean isRetry(int success, int failure) {
-        return tree.beganAfter(success, failure)
-                && (tree.hasFailed(failure) || calling.contains(success));
+        return tree.beganAfter(success, failure) && (tree.hasFailed(failure) || isCalling(success));
     }
 }

@@ -21,6 +21,9 @@ final class HandledExceptions {
      * applications log what they catch from a call.
      */
     static List<Integer> of(SpanTree tree, SpanTexts texts) {
+        if (!tree.hasLogged()) {
+            return List.of();
+        }
         List<Integer> logged =
                 Arrays.stream(tree.spans())
                         .filter(span -> !tree.loggedIn(span).isEmpty() && !tree.hasFailed(span))
@@ -28,9 +31,6 @@ final class HandledExceptions {
                         .flatMap(span -> tree.loggedIn(span).stream())
                         .limit(MAX_COMPARED)
                         .toList();
-        if (logged.isEmpty()) {
-            return logged;
-        }
         List<SpanError> known = new ArrayList<>();
         Arrays.stream(tree.spans())
                 .filter(tree::hasFailed)

@@ -1,8 +1,5 @@
 package io.tempo.core.cause;
 
-import com.google.common.collect.HashBasedTable;
-import com.google.common.collect.Table;
-
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;
@@ -109,8 +106,10 @@ final class SpanTexts {
 
     private record Mention(String text, Pattern words) {}
 
-    /** The cached TraceQL names of attributes, by scope and key. */
-    private final Table<Scope, String, String> fields = HashBasedTable.create();
+    /** The cached TraceQL names of the attributes of spans and of events, by key. */
+    private final Map<String, String> spanFields = new HashMap<>();
+
+    private final Map<String, String> eventFields = new HashMap<>();
 
     /**
      * The value of a field as text.
@@ -403,7 +402,7 @@ final class SpanTexts {
 
     private String fieldOf(AttributeScope scope, String key) {
         Scope written = scope == AttributeScope.SPAN ? Scope.SPAN : Scope.EVENT;
-        return fields.row(written)
+        return (written == Scope.SPAN ? spanFields : eventFields)
                 .computeIfAbsent(
                         key,
                         _ ->

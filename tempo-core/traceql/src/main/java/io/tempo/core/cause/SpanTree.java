@@ -2,6 +2,7 @@ package io.tempo.core.cause;
 
 import com.google.common.primitives.Ints;
 
+import io.tempo.core.columns.IntSort;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.SpanParents;
@@ -13,13 +14,11 @@ import io.tempo.core.traceql.Status;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
-import java.util.stream.IntStream;
 
 /**
  * Arranges the spans of one trace as a tree. A span is identified by its row in the table. Lists of
@@ -76,35 +75,25 @@ final class SpanTree {
         parentIds = table.numbers(NumberField.SPAN_PARENT_ID);
         outcomes = SpanOutcomes.of(table);
         isLogged = LoggedExceptions.spansOf(table);
-        int[] reports =
-                IntStream.range(from, to)
-                        .boxed()
-                        .sorted(
-                                Comparator.comparingLong(this::start)
-                                        .thenComparingLong(this::id)
-                                        .thenComparingLong(this::kind)
-                                        .thenComparingLong(this::duration))
-                        .mapToInt(Integer::intValue)
-                        .toArray();
+        int[] reports = new int[to - from];
+        Arrays.setAll(reports, i -> from + i);
+        new IntSort(this::compareReports).sort(reports, 0, reports.length);
         int[] lastReports = lastReports(reports);
-        spans =
-                Arrays.stream(reports)
-                        .filter(span -> lastReports[span - from] == span && !isLogged(span))
-                        .toArray();
+        spans = filter(reports, span -> lastReports[span - from] == span && !isLogged(span));
         SpanParents stored =
                 SpanParents.of(
                         reports.length,
                         Arrays.copyOfRange(ids, from, to),
                         Arrays.copyOfRange(parentIds, from, to),
                         Arrays.copyOfRange(kinds, from, to));
-        int root =
-                Arrays.stream(spans)
-                        .filter(span -> adoptsOrphans)
-                        .filter(span -> stored.parent(span - from) == SpanParents.NONE)
-                        .findFirst()
-                        .orElse(NONE);
-
-        isComplete = Arrays.stream(spans).allMatch(span -> stored.parent(span - from) < to - from);
+        int root = NONE;
+        boolean hasAllParents = true;
+        for (int span : spans) {
+            int parent = stored.parent(span - from);
+            root = adoptsOrphans && root == NONE && parent == SpanParents.NONE ? span : root;
+            hasAllParents &= parent < reports.length;
+        }
+        isComplete = hasAllParents;
         parents = new int[reports.length];
         for (int i = 0; i < parents.length; i++) {
             int parent = stored.parent(i);
@@ -113,7 +102,7 @@ final class SpanTree {
                             ? NONE
                             : parent < parents.length ? lastReports[parent] : root;
         }
-        roots = Arrays.stream(spans).filter(span -> parent(span) == NONE).toArray();
+        roots = filter(spans, span -> parent(span) == NONE);
         children = listChildren();
         logged = new HashMap<>();
         for (int i = 0; spans.length < reports.length && i < reports.length; i++) {
@@ -140,11 +129,43 @@ final class SpanTree {
         isLogged = forest.isLogged;
         logged = forest.logged;
         roots = tops;
-        spans =
-                downFrom(tops).stream()
-                        .sorted(Comparator.comparingLong(this::start).thenComparingLong(this::id))
-                        .mapToInt(Integer::intValue)
-                        .toArray();
+        spans = downFrom(tops);
+        new IntSort(this::compareStarts).sort(spans, 0, spans.length);
+    }
+
+    private int compareStarts(int a, int b) {
+        return starts[a] != starts[b]
+                ? Long.compare(starts[a], starts[b])
+                : Long.compare(ids[a], ids[b]);
+    }
+
+    /** Puts the versions of a span next to each other, the longest last. */
+    private int compareReports(int a, int b) {
+        int order = compareStarts(a, b);
+        order = order != 0 ? order : Long.compare(kinds[a], kinds[b]);
+        return order != 0 ? order : Long.compare(duration(a), duration(b));
+    }
+
+    /** The spans that pass a test. A stream would cost more than the few spans of most traces. */
+    static int[] filter(int[] spans, IntPredicate test) {
+        int[] passed = new int[spans.length];
+        int count = 0;
+        for (int span : spans) {
+            if (test.test(span)) {
+                passed[count++] = span;
+            }
+        }
+        return count == passed.length ? passed : Arrays.copyOf(passed, count);
+    }
+
+    /** Whether one of the spans passes a test. */
+    static boolean any(int[] spans, IntPredicate test) {
+        for (int span : spans) {
+            if (test.test(span)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The subtrees of some of this tree's roots, as a tree of their own. */
@@ -279,10 +300,6 @@ final class SpanTree {
         return start(span) + duration(span);
     }
 
-    private long kind(int span) {
-        return kinds[span];
-    }
-
     boolean is(int span, SpanKind kind) {
         return kinds[span] == kind.code();
     }
@@ -327,11 +344,20 @@ final class SpanTree {
     }
 
     /** Some spans and all below them, parents before their children. */
-    List<Integer> downFrom(int... tops) {
-        List<Integer> order = new ArrayList<>(Ints.asList(tops));
-        for (int i = 0; i < order.size(); i++) {
-            order.addAll(Ints.asList(children(order.get(i))));
+    int[] downFrom(int... tops) {
+        int[] order = tops.clone();
+        int count = order.length;
+        for (int i = 0; i < count; i++) {
+            int[] below = children(order[i]);
+            order = Ints.ensureCapacity(order, count + below.length, count + 8);
+            System.arraycopy(below, 0, order, count, below.length);
+            count += below.length;
         }
-        return order;
+        return Arrays.copyOf(order, count);
+    }
+
+    /** Whether an exception was logged in any span of the trace. */
+    boolean hasLogged() {
+        return !logged.isEmpty();
     }
 }

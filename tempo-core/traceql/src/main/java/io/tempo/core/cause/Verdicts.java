@@ -13,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Finds where the errors of a trace began, and whether they failed its request; the result is a
@@ -119,12 +118,16 @@ public final class Verdicts {
     }
 
     private List<Verdict.Origin> origins(SpanTree tree, Cause cause, int first) {
-        return Stream.concat(Stream.of(cause.span()), cause.origins().stream())
-                .filter(span -> span != SpanTree.NONE)
-                .distinct()
-                .limit(MAX_ORIGINS)
-                .map(span -> origin(tree, cause, span, first))
-                .toList();
+        List<Verdict.Origin> origins = new ArrayList<>();
+        if (cause.span() != SpanTree.NONE) {
+            origins.add(origin(tree, cause, cause.span(), first));
+        }
+        for (int span : cause.origins()) {
+            if (span != cause.span() && origins.size() < MAX_ORIGINS) {
+                origins.add(origin(tree, cause, span, first));
+            }
+        }
+        return List.copyOf(origins);
     }
 
     private Verdict.Origin origin(SpanTree tree, Cause cause, int span, int first) {
@@ -150,9 +153,10 @@ public final class Verdicts {
 
     private TraceCause typeOf(SpanTree tree, Cause cause, int span, TraceCause error) {
         TraceCause.Builder type = ErrorKey.masked(error).clearUncertain().clearLacksCallee();
+
+        List<SpanError> calls = cause.above(span);
+        calls.removeIf(one -> !tree.isOutgoing(one.span()));
         List<Object> key = new ArrayList<>(List.of(type.build()));
-        List<SpanError> calls =
-                cause.above(span).stream().filter(one -> tree.isOutgoing(one.span())).toList();
         for (SpanError call : calls) {
             Collections.addAll(key, texts.service(call.span()), texts.operation(call.span()));
         }

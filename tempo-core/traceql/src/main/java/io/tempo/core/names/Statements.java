@@ -4,6 +4,7 @@ import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 
+import java.nio.CharBuffer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -195,44 +196,70 @@ public final class Statements {
         return text;
     }
 
+    /** This runs for nearly every database span, so it allocates nothing for each word. */
     private static String withoutValues(String sql) {
-        StringBuilder out = new StringBuilder();
+        // No token gets longer.
+        CharBuffer out = CharBuffer.allocate(sql.length());
         boolean escapes = hasEscapes(sql);
-        Matcher enclosed = ENCLOSED.matcher(sql);
         boolean inList = false;
         int at = 0;
         while (at < sql.length()) {
             char c = sql.charAt(at);
-            char last = out.isEmpty() ? ' ' : out.charAt(out.length() - 1);
-            int end = at + 1;
-            if (Character.isWhitespace(c) || sql.startsWith("/*", at) || sql.startsWith("--", at)) {
-                end = c == '/' ? after(sql, "*/", at + 2) : c == '-' ? after(sql, "\n", at) : end;
-                out.append(last == ' ' ? "" : " ");
+            int end = afterSpace(sql, at);
+            if (end > at) {
+                if (last(out) != ' ') {
+                    out.put(' ');
+                }
             } else if (c == '\''
                     || (c == '"' && (inList || followsEquals(out)) && isLone(sql, at))) {
                 end = afterQuoted(sql, at, escapes);
-                out.append('?');
-            } else if ((c == '$' || c == '%') && enclosed.region(at, sql.length()).lookingAt()) {
-                end = enclosed.end();
-                out.append('?');
-            } else if (isWordPart(c) || beginsValue(sql, at, last)) {
-                while (end < sql.length() && continuesWord(sql, end)) {
-                    end++;
-                }
-                String word = sql.substring(at, end);
-                if (isValue(word) || ((inList || followsEquals(out)) && isAbsence(word))) {
-                    out.append('?');
-                } else if (word.length() > 1 || !sql.startsWith("'", end)) {
+                out.put('?');
+            } else if ((c == '$' || c == '%') && (end = afterEnclosed(sql, at)) > at) {
+                out.put('?');
+            } else if (isWordPart(c) || beginsValue(sql, at, last(out))) {
+                end = afterWord(sql, at);
+                if (isValue(sql, at, end)
+                        || (isAbsence(sql, at, end) && (inList || followsEquals(out)))) {
+                    out.put('?');
+                } else if (end > at + 1 || charAt(sql, end) != '\'') {
                     // A single letter before a quote belongs to the value, as in N'text'.
-                    out.append(word);
-                    inList = beginsList(word) || (inList && sql.startsWith("(", end));
+                    out.put(sql, at, end);
+                    inList = beginsList(sql, at, end) || (inList && charAt(sql, end) == '(');
                 }
             } else {
-                out.append(c);
+                end = at + 1;
+                out.put(c);
             }
             at = end;
         }
-        return out.toString().strip();
+        return out.flip().toString().strip();
+    }
+
+    /** The character at a position; a space beyond the end. */
+    private static char charAt(String sql, int at) {
+        return at < sql.length() ? sql.charAt(at) : ' ';
+    }
+
+    private static char last(CharBuffer out) {
+        return out.position() == 0 ? ' ' : out.get(out.position() - 1);
+    }
+
+    /** The end of the white space or comment at a position; {@code at} if there is none. */
+    private static int afterSpace(String sql, int at) {
+        char c = sql.charAt(at);
+        if (c == '/' && charAt(sql, at + 1) == '*') {
+            return after(sql, "*/", at + 2);
+        }
+        if (c == '-' && charAt(sql, at + 1) == '-') {
+            return after(sql, "\n", at);
+        }
+        return Character.isWhitespace(c) ? at + 1 : at;
+    }
+
+    /** The end of the {@link #ENCLOSED} value at a position; {@code at} if there is none. */
+    private static int afterEnclosed(String sql, int at) {
+        Matcher enclosed = ENCLOSED.matcher(sql).region(at, sql.length());
+        return enclosed.lookingAt() ? enclosed.end() : at;
     }
 
     private static int after(String sql, String closing, int from) {
@@ -279,16 +306,16 @@ public final class Statements {
         return !sql.startsWith(".", afterQuoted(sql, opening, true));
     }
 
-    private static boolean followsEquals(StringBuilder out) {
-        int at = out.length() - 1;
-        return at > 0 && out.charAt(out.charAt(at) == ' ' ? at - 1 : at) == '=';
+    private static boolean followsEquals(CharBuffer out) {
+        int at = out.position() - 1;
+        return at > 0 && out.get(out.get(at) == ' ' ? at - 1 : at) == '=';
     }
 
     /**
      * Whether a negative number or a placeholder, such as $1, :1, @p1 and %s, begins at a position.
      */
     private static boolean beginsValue(String sql, int at, char last) {
-        char next = at + 1 < sql.length() ? sql.charAt(at + 1) : ' ';
+        char next = charAt(sql, at + 1);
         return switch (sql.charAt(at)) {
             case '-' -> Character.isDigit(next) && " (,=<>".indexOf(last) >= 0;
             case '$', '@', '%' -> isWordPart(next);
@@ -297,28 +324,36 @@ public final class Statements {
         };
     }
 
-    private static boolean continuesWord(String sql, int at) {
-        return isWordPart(sql.charAt(at))
-                || (sql.charAt(at) == '.'
-                        && at + 1 < sql.length()
-                        && Character.isDigit(sql.charAt(at + 1)));
+    private static int afterWord(String sql, int from) {
+        for (int at = from + 1; at < sql.length(); at++) {
+            char c = sql.charAt(at);
+            if (!isWordPart(c) && !(c == '.' && Character.isDigit(charAt(sql, at + 1)))) {
+                return at;
+            }
+        }
+        return sql.length();
     }
 
     private static boolean isWordPart(char c) {
         return Character.isLetterOrDigit(c) || c == '_';
     }
 
-    private static boolean beginsList(String word) {
-        return word.equalsIgnoreCase("values") || word.equalsIgnoreCase("in");
+    private static boolean beginsList(String sql, int from, int to) {
+        return is("values", sql, from, to) || is("in", sql, from, to);
     }
 
-    private static boolean isAbsence(String word) {
-        return word.equalsIgnoreCase("null") || word.equalsIgnoreCase("default");
+    private static boolean isAbsence(String sql, int from, int to) {
+        return is("null", sql, from, to) || is("default", sql, from, to);
     }
 
-    private static boolean isValue(String word) {
-        return !(Character.isLetter(word.charAt(0)) || word.charAt(0) == '_')
-                || word.equalsIgnoreCase("true")
-                || word.equalsIgnoreCase("false");
+    private static boolean isValue(String sql, int from, int to) {
+        return !(Character.isLetter(sql.charAt(from)) || sql.charAt(from) == '_')
+                || is("true", sql, from, to)
+                || is("false", sql, from, to);
+    }
+
+    private static boolean is(String keyword, String sql, int from, int to) {
+        return to - from == keyword.length()
+                && sql.regionMatches(true, from, keyword, 0, to - from);
     }
 }

@@ -66,12 +66,22 @@ final class Dictionary {
     private final ErrorType[] decodedErrorTypes;
 
     private Dictionary(ByteStrings texts, ByteStrings errorTypes, PackedColumns spanTypes) {
+        this(texts, errorTypes, spanTypes, MAX_DECODED);
+    }
+
+    private Dictionary(
+            ByteStrings texts, ByteStrings errorTypes, PackedColumns spanTypes, int maxDecoded) {
         this.texts = texts;
         this.errorTypes = errorTypes;
         this.spanTypes = spanTypes;
-        decodedTexts = new String[Math.min(MAX_DECODED, texts.size())];
-        decodedSpanTypes = new SpanType[Math.min(MAX_DECODED, spanTypes.rows())];
-        decodedErrorTypes = new ErrorType[Math.min(MAX_DECODED / 8, errorTypes.size())];
+        decodedTexts = new String[Math.min(maxDecoded, texts.size())];
+        decodedSpanTypes = new SpanType[Math.min(maxDecoded, spanTypes.rows())];
+        decodedErrorTypes = new ErrorType[Math.min(maxDecoded / 8, errorTypes.size())];
+    }
+
+    /** Returns the same entries with larger caches, of up to about 20 MB. */
+    Dictionary withLargeCaches() {
+        return new Dictionary(texts, errorTypes, spanTypes, 8 * MAX_DECODED);
     }
 
     int spanTypeCount() {
@@ -189,8 +199,18 @@ final class Dictionary {
          */
         private final IdentityHashMap<Object, Integer> recent = new IdentityHashMap<>();
 
+        /** Caches the numbers of names, which recur in many span types, to save encoding them. */
+        private final Map<String, Integer> names = new HashMap<>();
+
         int text(String text) {
             return texts.intern(text.getBytes(StandardCharsets.UTF_8));
+        }
+
+        private int name(String name) {
+            if (names.size() > MAX_DECODED) {
+                names.clear();
+            }
+            return names.computeIfAbsent(name, this::text);
         }
 
         int errorType(TraceCause fields) {
@@ -211,8 +231,8 @@ final class Dictionary {
         private int add(SpanType type) {
             spanTypes
                     .addRow()
-                    .set(SERVICE, text(type.service()))
-                    .set(OPERATION, text(type.operation()))
+                    .set(SERVICE, name(type.service()))
+                    .set(OPERATION, name(type.operation()))
                     .set(KIND, type.kind().ordinal())
                     .set(OUTCOME, type.outcome().ordinal())
                     .set(
@@ -221,14 +241,14 @@ final class Dictionary {
                                     | (type.reportsSuccess() ? SUCCESS : 0)
                                     | (type.isDatabase() ? DATABASE : 0)
                                     | (type.isPoll() ? POLL : 0))
-                    .set(ENVIRONMENT, text(type.deployment().environment()))
-                    .set(VERSION, text(type.deployment().version()))
-                    .set(PEER, text(type.peer()))
+                    .set(ENVIRONMENT, name(type.deployment().environment()))
+                    .set(VERSION, name(type.deployment().version()))
+                    .set(PEER, name(type.peer()))
                     .set(ADJUSTED_COUNT, Double.doubleToLongBits(type.adjustedCount()));
             if (type.call() != null) {
                 spanTypes
-                        .set(PARENT_SERVICE, text(type.call().parentService()))
-                        .set(TARGET, text(type.call().target()))
+                        .set(PARENT_SERVICE, name(type.call().parentService()))
+                        .set(TARGET, name(type.call().target()))
                         .set(CALL_OUTCOME, type.call().outcome().ordinal());
             }
             return spanTypes.rows() - 1;

@@ -1,7 +1,6 @@
 package io.tempo.core.index.tracerows;
 
 import com.google.common.collect.Sets;
-import com.google.common.primitives.Ints;
 
 import java.util.EnumSet;
 import java.util.List;
@@ -24,11 +23,6 @@ public final class RouteCounter implements RowGroupRows.SpanVisitor {
     private final RouteSeries.Builder sums = new RouteSeries.Builder(RouteSeries.STEP_SECONDS);
     private final RouteWalk.Visitor adding = this::add;
 
-    /** Maps the number that a time series has in {@code walk} to its number in {@code sums}. */
-    private int[] numbers = {};
-
-    private int numbered;
-
     /**
      * Creates a counter that counts each visited trace {@code weight} times, to make up for traces
      * that are not read.
@@ -44,12 +38,12 @@ public final class RouteCounter implements RowGroupRows.SpanVisitor {
     }
 
     private void add(int series, long second, long calls, long micros) {
-        for (; numbered <= series; numbered++) {
-            numbers = Ints.ensureCapacity(numbers, numbered + 1, numbered);
-            numbers[numbered] = sums.numberOf(walk.key(numbered).times(weight));
+        // Series have the same numbers in "walk" and in "sums".
+        while (sums.seriesCount() <= series) {
+            sums.append(walk.key(sums.seriesCount()).times(weight));
         }
         int bucket = walk.bucketOf(series, calls, micros);
-        sums.add(numbers[series], second, bucket, 1, calls, micros);
+        sums.add(series, second, bucket, 1, calls, micros);
     }
 
     /** Returns the series of the traces visited so far. */

@@ -2,6 +2,7 @@ package io.tempo.core.index.tracerows;
 
 import com.google.common.math.LongMath;
 
+import io.tempo.core.columns.IntSort;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.file.Weighed;
@@ -11,11 +12,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntPredicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
@@ -131,14 +130,33 @@ public final class RouteSeries implements Weighed {
     public static RouteSeries sum(List<RouteSeries> all, int stepSeconds, int maxCells) {
         RareNames rare = new RareNames(all);
         do {
-            Builder sum = new Builder(stepSeconds);
-            if (all.stream().allMatch(one -> sum.add(one, rare::replace, maxCells))) {
-                return sum.build();
+            Optional<RouteSeries> sum = sum(all, rare, stepSeconds, maxCells);
+            if (sum.isPresent()) {
+                return sum.get();
             }
         } while (rare.keepFewer());
+        return sum(all, rare, stepSeconds, Integer.MAX_VALUE).orElseThrow();
+    }
+
+    /** Adds up series under their new names; empty if the sum does not fit. */
+    private static Optional<RouteSeries> sum(
+            List<RouteSeries> all, RareNames names, int stepSeconds, int maxCells) {
+        RareNames.Renamed renamed = names.rename(maxCells / Builder.CELLS_PER_KEY).orElse(null);
+        if (renamed == null) {
+            return Optional.empty();
+        }
         Builder sum = new Builder(stepSeconds);
-        all.forEach(one -> sum.add(one, rare::replace, Integer.MAX_VALUE));
-        return sum.build();
+        renamed.keys().forEach(sum::append);
+        int next = 0;
+        for (RouteSeries one : all) {
+            for (int series = 0; series < one.keys.size(); series++) {
+                sum.add(renamed.numbers()[next++], one, series);
+                if (!sum.fits(maxCells)) {
+                    return Optional.empty();
+                }
+            }
+        }
+        return Optional.of(sum.build());
     }
 
     /**
@@ -193,6 +211,15 @@ public final class RouteSeries implements Weighed {
         return cells.rows();
     }
 
+    /** Returns the number of stored requests in one series. */
+    long requests(int series) {
+        long requests = 0;
+        for (int cell = firstCells[series]; cell < firstCells[series + 1]; cell++) {
+            requests += cells.get(REQUESTS, cell);
+        }
+        return requests;
+    }
+
     /** Visits the counts of one series, ordered by time step and duration bucket. */
     public void forEach(int series, CellVisitor visitor) {
         for (int cell = firstCells[series]; cell < firstCells[series + 1]; cell++) {
@@ -245,7 +272,7 @@ public final class RouteSeries implements Weighed {
         private static final int CELLS_PER_KEY = 30;
 
         private final int stepSeconds;
-        private final Map<SeriesKey, Integer> numbers = new LinkedHashMap<>();
+        private final List<SeriesKey> keys = new ArrayList<>();
 
         /**
          * Numbers each combination of series, time step and duration bucket, which is packed into
@@ -260,8 +287,14 @@ public final class RouteSeries implements Weighed {
             this.stepSeconds = stepSeconds;
         }
 
-        int numberOf(SeriesKey key) {
-            return numbers.computeIfAbsent(key, _ -> numbers.size());
+        /** Begins a series whose key is new, and returns its number. */
+        int append(SeriesKey key) {
+            keys.add(key);
+            return keys.size() - 1;
+        }
+
+        int seriesCount() {
+            return keys.size();
         }
 
         void add(int series, long second, int bucket, long requests, long calls, long micros) {
@@ -275,49 +308,57 @@ public final class RouteSeries implements Weighed {
             sums[at + 2] = LongMath.saturatedAdd(sums[at + 2], micros);
         }
 
-        /**
-         * Adds other series under new keys. Stops and returns false once the sum exceeds {@code
-         * maxCells}.
-         */
-        boolean add(RouteSeries other, UnaryOperator<SeriesKey> renaming, int maxCells) {
-            for (int series = 0; series < other.keys.size() && fits(maxCells); series++) {
-                int own = numberOf(renaming.apply(other.keys.get(series)));
-                other.forEach(
-                        series,
-                        (step, bucket, requests, calls, micros) ->
-                                add(
-                                        own,
-                                        step * other.stepSeconds,
-                                        bucket,
-                                        requests,
-                                        calls,
-                                        micros));
-            }
-            return fits(maxCells);
+        /** Adds the counts of {@code other}'s series {@code from} to the series {@code to}. */
+        void add(int to, RouteSeries other, int from) {
+            other.forEach(
+                    from,
+                    (step, bucket, requests, calls, micros) ->
+                            add(to, step * other.stepSeconds, bucket, requests, calls, micros));
         }
 
         boolean fits(int maxCells) {
-            return positions.size() + (long) CELLS_PER_KEY * numbers.size() <= maxCells;
+            return positions.size() + (long) CELLS_PER_KEY * keys.size() <= maxCells;
+        }
+
+        private int seriesOf(int cell) {
+            return (int) (positions.hash(cell) >>> (STEP_BITS + BUCKET_BITS));
+        }
+
+        /** Groups the cells by series in linear time, and then sorts the few of each series. */
+        private int[] sortedCells() {
+            int[] next = new int[keys.size() + 1];
+            for (int cell = 0; cell < positions.size(); cell++) {
+                next[seriesOf(cell) + 1]++;
+            }
+            for (int series = 1; series < next.length; series++) {
+                next[series] += next[series - 1];
+            }
+            int[] sorted = new int[positions.size()];
+            for (int cell = 0; cell < sorted.length; cell++) {
+                sorted[next[seriesOf(cell)]++] = cell;
+            }
+            IntSort sort =
+                    new IntSort((a, b) -> Long.compare(positions.hash(a), positions.hash(b)));
+            for (int series = 0; series < keys.size(); series++) {
+                sort.sort(sorted, series == 0 ? 0 : next[series - 1], next[series]);
+            }
+            return sorted;
         }
 
         RouteSeries build() {
-            long[] sorted =
-                    IntStream.range(0, positions.size())
-                            .mapToLong(positions::hash)
-                            .sorted()
-                            .toArray();
             PackedColumns.Builder cells = new PackedColumns.Builder(COLUMNS);
-            for (long position : sorted) {
-                int at = 3 * positions.find(position);
+            for (int cell : sortedCells()) {
+                long position = positions.hash(cell);
+                int at = 3 * cell;
                 cells.addRow()
-                        .set(SERIES, position >>> (STEP_BITS + BUCKET_BITS))
+                        .set(SERIES, seriesOf(cell))
                         .set(STEP, position >>> BUCKET_BITS & ((1L << STEP_BITS) - 1))
                         .set(BUCKET, position & ((1 << BUCKET_BITS) - 1))
                         .set(REQUESTS, sums[at])
                         .set(CALLS, sums[at + 1])
                         .set(MICROS, sums[at + 2]);
             }
-            return new RouteSeries(stepSeconds, List.copyOf(numbers.keySet()), cells.build());
+            return new RouteSeries(stepSeconds, List.copyOf(keys), cells.build());
         }
     }
 }

@@ -332,16 +332,20 @@ final class RowBuilder {
     }
 
     private double leastAdjustedCount(int trace, int top) {
-        return IntStream.range(firstSpan[trace], firstSpan[trace + 1])
-                .mapToObj(types::of)
-                .filter(SpanType::hasError)
-                .mapToDouble(SpanType::adjustedCount)
-                .min()
-                .orElse(types.of(top).adjustedCount());
+        double least = Double.MAX_VALUE;
+        for (int span = firstSpan[trace]; span < firstSpan[trace + 1]; span++) {
+            SpanType type = types.of(span);
+            least = type.hasError() ? Math.min(least, type.adjustedCount()) : least;
+        }
+        return least < Double.MAX_VALUE ? least : types.of(top).adjustedCount();
     }
 
     private ErrorRow error(int trace, Verdict.Origin origin, double adjustedCount) {
         int span = firstSpan[trace] + origin.span();
+        int traits = 0;
+        for (Verdict.Trait trait : origin.traits()) {
+            traits |= 1 << trait.ordinal();
+        }
         return new ErrorRow(
                 table.traceId(trace),
                 ids[span],
@@ -350,7 +354,7 @@ final class RowBuilder {
                 origin.message(),
                 start(span) / MILLISECOND,
                 end(span) / MILLISECOND,
-                origin.traits().stream().mapToInt(trait -> 1 << trait.ordinal()).sum(),
+                traits,
                 adjustedCount);
     }
 

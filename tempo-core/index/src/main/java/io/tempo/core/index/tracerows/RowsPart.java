@@ -92,7 +92,7 @@ public final class RowsPart implements IndexPart {
 
             @Override
             public void add(int rowGroup, TraceTable table) {
-                current = TableRows.of(table);
+                current = TableRows.of(table).withLargeCaches();
                 RowSums.add(current, sums);
             }
 

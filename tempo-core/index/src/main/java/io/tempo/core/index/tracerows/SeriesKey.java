@@ -157,16 +157,18 @@ public record SeriesKey(
 
     /** Returns this key with its sampling weight multiplied by {@code weight}. */
     SeriesKey times(double weight) {
-        return new SeriesKey(
-                service,
-                route,
-                kind,
-                peer,
-                otherService,
-                operation,
-                error,
-                deployment,
-                weight * adjustedCount);
+        return weight == 1
+                ? this
+                : new SeriesKey(
+                        service,
+                        route,
+                        kind,
+                        peer,
+                        otherService,
+                        operation,
+                        error,
+                        deployment,
+                        weight * adjustedCount);
     }
 
     /** Writes this key in the form that {@link #read} reads. */

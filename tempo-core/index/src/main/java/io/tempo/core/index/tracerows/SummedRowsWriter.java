@@ -12,7 +12,9 @@ import io.tempo.core.index.file.StoredPage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Writes the {@link SummedRows} of a day file, in one pass with two reads for each member. A page
@@ -184,6 +186,7 @@ final class SummedRowsWriter {
 
     private static final class RouteSum implements Sum {
         private final int stepSeconds;
+        private final Map<SeriesKey, Integer> numbers = new HashMap<>();
         private RouteSeries.Builder sum;
 
         RouteSum(int stepSeconds) {
@@ -193,7 +196,12 @@ final class SummedRowsWriter {
 
         @Override
         public void add(int member, CountTable counts, RouteSeries routes) {
-            sum.add(routes, key -> key, Integer.MAX_VALUE);
+            for (int series = 0; series < routes.keys().size(); series++) {
+                sum.add(
+                        numbers.computeIfAbsent(routes.keys().get(series), sum::append),
+                        routes,
+                        series);
+            }
         }
 
         @Override
@@ -204,6 +212,7 @@ final class SummedRowsWriter {
         @Override
         public byte[] finish() {
             byte[] page = SummedRows.toBytes(sum.build());
+            numbers.clear();
             sum = new RouteSeries.Builder(stepSeconds);
             return page;
         }

@@ -93,6 +93,14 @@ public final class TableRows implements RowGroupRows {
         return chunkStarts;
     }
 
+    /**
+     * Returns the same rows for a caller that reads all of them several times, and then drops them.
+     * They decode tens of thousands of span types only once.
+     */
+    TableRows withLargeCaches() {
+        return new TableRows(traces.withLargeCaches(), chunkStarts, chunks);
+    }
+
     List<SpanRows> chunks() {
         return chunks;
     }
