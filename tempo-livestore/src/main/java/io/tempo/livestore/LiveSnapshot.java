@@ -179,6 +179,11 @@ final class LiveSnapshot implements LivePart {
         return pieces.of(columns());
     }
 
+    @Override
+    public List<LivePiece> pieces(long queryStartNanos, long completeNanos) {
+        return pieces.of(columns(), queryStartNanos, completeNanos);
+    }
+
     /** Sorts only the spans of these traces. */
     @Override
     public Optional<TraceTable> table(TraceIds ids) {

@@ -114,7 +114,7 @@ final class Segment {
         appender.end();
         columns = builder.columns();
         noteTimes(before);
-        pieces.appended(columns, lastArrival);
+        pieces.appended(columns, builder.memoryBytes(), lastArrival);
         wireBytes += (long) batch.wireBytes() * spans.length / Math.max(1, batch.spanCount());
         firstArrivalMillis = Math.min(firstArrivalMillis, firstArrival);
         lastArrivalMillis = Math.max(lastArrivalMillis, lastArrival);

@@ -36,7 +36,7 @@ class SegmentPiecesTest {
                             .end();
                 }
             }
-            pieces.appended(spans.columns(), 1000L * seconds);
+            pieces.appended(spans.columns(), 200L * spans.columns().spanCount, 1000L * seconds);
         }
     }
 
@@ -66,5 +66,39 @@ class SegmentPiecesTest {
         assertThat(TableRows.of(later.getFirst())).isSameAs(rows);
         assertThat(TableRows.keptWith(later.getLast())).isEmpty();
         assertThat(pieces.keptBytes()).isGreaterThan(rows.memoryBytes());
+    }
+
+    @Test
+    void otherValuesDoNotEvictTheRowsOfAFinishedPiece() {
+        receive(25);
+        LivePiece finished = pieces.of(spans.columns()).getFirst();
+        TableRows rows = TableRows.of(finished);
+
+        for (int filter = 0; filter < 100; filter++) {
+            finished.keep(filter, "matching traces", 1 << 20);
+        }
+
+        assertThat(TableRows.keptWith(finished)).containsSame(rows);
+        assertThat(finished.kept(0, String.class)).isNull();
+        assertThat(finished.kept(99, String.class)).isNotNull();
+    }
+
+    @Test
+    void aQueryGetsAnEarlierViewOnlyIfThatWasCompleteAtItsStart() {
+        receive(1);
+        int first = spansSeen(100, 110);
+        receive(1);
+
+        assertThat(spansSeen(100, 200)).as("the same query").isEqualTo(first);
+        assertThat(spansSeen(110, 200)).as("another one of its page").isEqualTo(first);
+        assertThat(spansSeen(300, 250)).as("a later query, with lag").isEqualTo(2 * first);
+        receive(1);
+        assertThat(spansSeen(300, 350)).as("once the lag has passed").isEqualTo(3 * first);
+    }
+
+    private int spansSeen(long queryStartNanos, long completeNanos) {
+        return pieces.of(spans.columns(), queryStartNanos, completeNanos).stream()
+                .mapToInt(LivePiece::spanCount)
+                .sum();
     }
 }

@@ -32,11 +32,12 @@ final class JoinRun {
      */
     static <R extends JoinResult> JobResult of(
             JoinQuery<R> query,
+            long queryStartNanos,
             List<SourceFragments> sources,
             JobResources resources,
             Function<Job, JobResult> reader) {
         long began = System.nanoTime();
-        RowsTask task = new RowsTask(query.ofSources());
+        RowsTask task = new RowsTask(query.ofSources(), queryStartNanos);
         JoinQuery.Reducer<R> reducer = query.begin();
         ReadErrors errors = new ReadErrors();
         JobWork work = JobWork.NONE;

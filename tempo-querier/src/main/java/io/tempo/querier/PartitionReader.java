@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.LivePiece;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
@@ -132,7 +133,10 @@ public final class PartitionReader {
                         new Answer.Traces(found, views.moment(), List.of()), result.work());
             }
             case Task.OfTables<?> tables -> visit(job, tables, views.parts(), views, control);
-            case RowsTask rows -> RowsRun.of(job, rows, control, scheduler, run -> views.parts().forEach(run::visit));
+            case RowsTask rows -> {
+                Function<LivePart, List<LivePiece>> pieces = live -> live.pieces(rows.queryStartNanos(), views.completeNanos());
+                yield RowsRun.of(job, rows, control, scheduler, run -> views.parts().forEach(part -> run.visit(part, pieces)));
+            }
             case JoinTask _ -> throw new IllegalArgumentException("only queriers join split traces");
             case Task.OfParts<?> parts -> new FragmentsRun(control, new ReadErrors()).ofRecent(job.tenant(), parts, views.parts());
             case IndexTask<?> _ -> throw new IllegalArgumentException("an index job reads no recent data");

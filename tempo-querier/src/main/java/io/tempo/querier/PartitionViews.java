@@ -1,5 +1,7 @@
 package io.tempo.querier;
 
+import com.google.common.collect.Comparators;
+
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
@@ -21,6 +23,7 @@ final class PartitionViews implements AutoCloseable {
 
     private final List<RecentView> views = new ArrayList<>();
     private final Set<UUID> sections = new HashSet<>();
+    private final long openedNanos = System.nanoTime();
     private Duration lag = Duration.ZERO;
 
     private PartitionViews() {}
@@ -58,6 +61,11 @@ final class PartitionViews implements AutoCloseable {
         if (opened.lag().compareTo(lag) > 0) {
             lag = opened.lag();
         }
+    }
+
+    /** The views have all spans that were acknowledged before this {@link System#nanoTime}. */
+    long completeNanos() {
+        return openedNanos - Comparators.min(lag, RecentPartitions.KEPT_AT_MOST).toNanos();
     }
 
     /** The lag of the partition that is furthest behind. */

@@ -82,6 +82,7 @@ public final class Querier implements JobRunner {
             case JoinTask task when job.scope() instanceof Scope.Shares all ->
                     JoinRun.of(
                             task.query(),
+                            task.queryStartNanos(),
                             all.shares(),
                             running,
                             one -> one.scope() instanceof Scope.Partitions ? partitions.run(one, running) : runHere(one, running));

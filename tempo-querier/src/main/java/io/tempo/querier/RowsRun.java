@@ -4,6 +4,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.memory.Purpose;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.LivePiece;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -20,8 +21,10 @@ import io.tempo.querier.job.RowsTask;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** One job that answers a query on rows. For one thread. */
 final class RowsRun {
@@ -78,7 +81,12 @@ final class RowsRun {
                         .plusSteps(context.steps));
     }
 
+    /** Visits a part of the view that the query has in this process. */
     void visit(RecentPart part) {
+        visit(part, LivePart::pieces);
+    }
+
+    void visit(RecentPart part, Function<LivePart, List<LivePiece>> pieces) {
         TraceRange extent = question.extent();
         if (part.endNanos() / SECOND < extent.startSecond() - extent.reachSeconds()
                 || part.startNanos() / SECOND > extent.endSecond() + extent.reachSeconds()) {
@@ -88,7 +96,7 @@ final class RowsRun {
             case BlockPart block -> visit(block, 0, block.rowGroupCount());
             case LivePart live -> {
                 long latest = (extent.endSecond() + 1 + LATER_SECONDS) * SECOND;
-                live.pieces().forEach(piece -> answer(new PieceRows(piece, latest, context)));
+                pieces.apply(live).forEach(piece -> answer(new PieceRows(piece, latest, context)));
             }
         }
     }

@@ -69,6 +69,7 @@ public final class DiagnosisQueries {
     private final QuerySession session;
     private final TraceLookup lookup;
     private final SharedJoins joins;
+    private final long startNanos = System.nanoTime();
     private List<SourceFragments> sources;
     private Map<Object, List<HashRange>> recentHashRanges;
 
@@ -134,7 +135,9 @@ public final class DiagnosisQueries {
         IdentityHashMap<RowsQuery, RowsTask> tasks = new IdentityHashMap<>();
         List<PlannedJob> jobs = new ArrayList<>();
         for (SourceFragments one : scopes) {
-            RowsTask task = tasks.computeIfAbsent(queries.apply(one), RowsTask::new);
+            RowsTask task =
+                    tasks.computeIfAbsent(
+                            queries.apply(one), query -> new RowsTask(query, startNanos));
             String name =
                     one.source() instanceof Scope.Partitions some
                             ? some.name()
@@ -201,7 +204,7 @@ public final class DiagnosisQueries {
         IdentityHashMap<Task<?>, Join<R>> byTask = new IdentityHashMap<>();
         List<PlannedJob> jobs = new ArrayList<>();
         for (Join<R> join : joins) {
-            JoinTask task = new JoinTask(join.query);
+            JoinTask task = new JoinTask(join.query, startNanos);
             byTask.put(task, join);
             jobs.add(JoinPlanner.jobOn(task, join.scopes, SourceFragments.timesOf(join.scopes)));
         }

@@ -13,10 +13,13 @@ import java.util.function.Supplier;
 public final class JoinTask implements Task<Answer.Joined> {
 
     private final JoinQuery<?> query;
+    private final long queryStartNanos;
     private final Supplier<HashCode> digest;
 
-    public JoinTask(JoinQuery<?> query) {
+    /** Creates a task; see {@link RowsTask#queryStartNanos}. */
+    public JoinTask(JoinQuery<?> query, long queryStartNanos) {
         this.query = query;
+        this.queryStartNanos = queryStartNanos;
         this.digest =
                 Suppliers.memoize(
                         () -> Hashing.sha256().hashBytes(JoinCodec.encode(query).toByteArray()));
@@ -24,6 +27,11 @@ public final class JoinTask implements Task<Answer.Joined> {
 
     public JoinQuery<?> query() {
         return query;
+    }
+
+    /** As {@link RowsTask#queryStartNanos}. */
+    public long queryStartNanos() {
+        return queryStartNanos;
     }
 
     /** As {@link RowsTask#key}. The query also determines which row groups of a block are read. */

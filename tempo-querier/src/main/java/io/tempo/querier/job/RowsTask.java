@@ -13,11 +13,17 @@ import java.util.function.Supplier;
 /** Answers a query of the diagnosis from the rows of a source. Immutable. */
 public final class RowsTask implements Task<Answer.Rows> {
     private final RowsQuery question;
+    private final long queryStartNanos;
     private final Supplier<RowsMessages.Query> message;
     private final Supplier<HashCode> digest;
 
-    public RowsTask(RowsQuery question) {
+    /**
+     * Creates a task that must see the spans acknowledged before {@code queryStartNanos}, a value
+     * of {@link System#nanoTime}.
+     */
+    public RowsTask(RowsQuery question, long queryStartNanos) {
         this.question = question;
+        this.queryStartNanos = queryStartNanos;
         this.message = Suppliers.memoize(() -> RowsQueryCodec.encode(question));
         this.digest =
                 Suppliers.memoize(() -> Hashing.sha256().hashBytes(message.get().toByteArray()));
@@ -25,6 +31,11 @@ public final class RowsTask implements Task<Answer.Rows> {
 
     public RowsQuery question() {
         return question;
+    }
+
+    /** Returns the {@link System#nanoTime} at which the query began, or a later one. */
+    public long queryStartNanos() {
+        return queryStartNanos;
     }
 
     /** Returns the message of the query, which all its jobs share. */

@@ -65,8 +65,8 @@ final class JobCodec {
         switch (job.task()) {
             case SearchTask task -> message.setSearch(search(task));
             case SeriesTask task -> message.setSeries(series(task));
-            case RowsTask task -> message.setRowsQuery(task.message());
-            case JoinTask task -> message.setJoinQuery(JoinCodec.encode(task.query()));
+            case RowsTask task -> message.setRowsQuery(task.message()).setQueryAgeNanos(System.nanoTime() - task.queryStartNanos());
+            case JoinTask task -> message.setJoinQuery(JoinCodec.encode(task.query())).setQueryAgeNanos(System.nanoTime() - task.queryStartNanos());
             case IndexTask<?> task -> message.setIndex(IndexJobCodec.encode(task, job.tenant()));
             case TagNamesTask task -> message.setNames(names(task));
             case TagValuesTask task -> message.setValues(values(task));
@@ -161,11 +161,16 @@ final class JobCodec {
                 .build();
     }
 
+    /** The time in transit makes this later than the true start, which only asks for more spans. */
+    private static long queryStartNanos(JobMessage job) {
+        return System.nanoTime() - job.getQueryAgeNanos();
+    }
+
     private static RowsTask rows(JobMessage job) {
         try {
             return new RowsTask(
                     RowsQueryCodec.decode(
-                            job.hasRows() ? LegacyRows.readQuery(job.getRows()) : job.getRowsQuery()));
+                            job.hasRows() ? LegacyRows.readQuery(job.getRows()) : job.getRowsQuery()), queryStartNanos(job));
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
@@ -173,7 +178,7 @@ final class JobCodec {
 
     private static JoinTask join(JobMessage job) {
         try {
-            return new JoinTask(JoinCodec.decode(job.getJoinQuery()));
+            return new JoinTask(JoinCodec.decode(job.getJoinQuery()), queryStartNanos(job));
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
