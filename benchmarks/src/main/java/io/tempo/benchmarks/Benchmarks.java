@@ -17,6 +17,7 @@ import java.io.IOException;
             IngestCost.class,
             Investigation.class,
             Spike.class,
+            BacklogBenchmark.class,
             BucketBenchmark.class,
             RetentionBenchmark.class,
             ClusterBenchmark.class,

@@ -24,6 +24,37 @@ final class BucketFiles {
         Files.deleteIfExists(blocks.resolve("backend-scheduler.json"));
     }
 
+    /**
+     * Copies the folder of a bucket with hard links; returns the new folder, which is beside it.
+     */
+    static Path copy(Path original) throws IOException {
+        Path copy = Files.createTempDirectory(original.toAbsolutePath().getParent(), "bucket-");
+        try (Stream<Path> files = Files.find(original, 4, (_, file) -> file.isRegularFile())) {
+            // The hidden files are the store's locks, which a link would share.
+            for (Path file :
+                    files.filter(file -> !original.relativize(file).toString().startsWith("."))
+                            .toList()) {
+                Path link = copy.resolve(original.relativize(file));
+                Files.createDirectories(link.getParent());
+                Files.createLink(link, file);
+            }
+        }
+        return copy;
+    }
+
+    /** Whether merges have replaced so many blocks, and all others have an index. */
+    static boolean areCompacted(Path blocks, int inputs) {
+        List<File> data =
+                files(blocks).stream().filter(file -> file.getName().endsWith(".parquet")).toList();
+        return data.stream().filter(BucketFiles::isReplaced).count() >= inputs
+                && data.stream()
+                        .allMatch(
+                                file ->
+                                        isReplaced(file)
+                                                || new File(file.getParent(), BlockStore.SPAN_INDEX)
+                                                        .exists());
+    }
+
     /** Prints how many blocks were written, and how many of them merges have replaced. */
     static void printMerges(Path blocks) {
         List<File> data =

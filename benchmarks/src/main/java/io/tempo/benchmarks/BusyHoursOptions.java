@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** The server and the data of a benchmark on the {@link BusyHours}. */
 final class BusyHoursOptions {
@@ -50,16 +49,8 @@ final class BusyHoursOptions {
                         System.out.printf("settled with %.1f CPU seconds%n", server.stop());
                     });
         }
-        Path copy = Files.createTempDirectory(folder, "bucket-");
-        try (Stream<Path> files = Files.find(original, 4, (_, file) -> file.isRegularFile())) {
-            // The hidden files are the store's locks, which a link would share.
-            for (Path file :
-                    files.filter(file -> !original.relativize(file).toString().startsWith("."))
-                            .toList()) {
-                Path link = copy.resolve(original.relativize(file));
-                Files.createDirectories(link.getParent());
-                Files.createLink(link, file);
-            }
+        Path copy = BucketFiles.copy(original);
+        try {
             serve(copy, data, measurement);
         } finally {
             ServerSetup.delete(copy);
