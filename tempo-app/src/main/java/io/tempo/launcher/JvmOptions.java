@@ -74,8 +74,6 @@ record JvmOptions(List<String> given, List<String> inherited) {
     /**
      * G1 takes memory from the system as the live data grows, and returns it when the server is idle.
      * It also frees large columns without moving them, so its pauses do not grow with the heap.
-     * By default it would keep two fifths of the heap free, however seldom it collects; at full
-     * rate the time that collections take makes the heap grow.
      */
     private static final List<String> GROWING_HEAP =
             List.of(
@@ -83,8 +81,22 @@ record JvmOptions(List<String> given, List<String> inherited) {
                     "-XX:GCTimeRatio=9",
                     FIRST_MARKING,
                     "-XX:MaxTenuringThreshold=1",
-                    "-XX:G1PeriodicGCInterval=60000",
-                    "-XX:MinHeapFreeRatio=20");
+                    "-XX:G1PeriodicGCInterval=60000");
+
+    /**
+     * G1 resizes the heap to these ratios after each marking. By default it shrinks the heap only
+     * below 30% occupancy, so the garbage of large columns makes it grow to its limit. Narrower
+     * ratios cost more markings, and page faults. 
+     */
+    private static final int MIN_FREE_PERCENT = 20;
+
+    private static final int MAX_FREE_PERCENT = 40;
+
+    /**
+     * G1 would give all free regions to the young generation, and then grow the heap for each large
+     * column. With the default heap, this share is 128 MiB for each processor.
+     */
+    private static final int HEAP_PER_YOUNG = 11;
 
     /** Up to this size the parallel collector is used, which needs less memory beside the heap. */
     private static final long SMALL_HEAP_MEGABYTES = 1024;
@@ -182,6 +194,10 @@ record JvmOptions(List<String> given, List<String> inherited) {
             if (java >= FIRST_MARKING_DEPRECATED) {
                 options.remove(FIRST_MARKING);
             }
+            options.addAll(freeRatios());
+            if (!has("-Xmn.*|-XX:.*New(Size|Ratio).*")) {
+                options.add("-XX:MaxNewSize=" + heap / HEAP_PER_YOUNG + "m");
+            }
             if (!has("-Xm[sn].*|-XX:(Initial(HeapSize|RAM)|MinHeapSize).*")) {
                 options.add("-Xms32m");
             }
@@ -200,6 +216,19 @@ record JvmOptions(List<String> given, List<String> inherited) {
         options.add(SAFE_BASE64);
         options.addAll(given);
         return options;
+    }
+
+    /** The JVM refuses a minimum above the maximum, so a user's minimum keeps the JVM's maximum. */
+    private List<String> freeRatios() {
+        if (has("-Xminf.*|-XX:MinHeapFreeRatio=.*")) {
+            return List.of();
+        }
+        String min = "-XX:MinHeapFreeRatio=";
+        if (has("-Xmaxf.*|-XX:MaxHeapFreeRatio=.*")) {
+            int max = last("-XX:MaxHeapFreeRatio=(\\d{1,3})").map(m -> Integer.valueOf(m.group(1))).orElse(100);
+            return List.of(min + Math.min(MIN_FREE_PERCENT, max));
+        }
+        return List.of(min + MIN_FREE_PERCENT, "-XX:MaxHeapFreeRatio=" + MAX_FREE_PERCENT);
     }
 
     /**

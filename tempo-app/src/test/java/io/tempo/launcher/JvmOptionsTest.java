@@ -59,6 +59,23 @@ final class JvmOptionsTest {
         assertThat(given("-Xmx640m").withDefaults(SERVER)).contains(PARALLEL);
     }
 
+    @Test
+    void theYoungGenerationAndTheFreeSpaceAreLimitedUnlessTheUserSizesThem() {
+        assertThat(given("-Xmx2816m").withDefaults(SERVER))
+                .contains("-XX:MaxNewSize=256m", "-XX:MaxHeapFreeRatio=40");
+        assertThat(given("-Xmx11g").forImage(SERVER, true)).contains("-XX:MaxNewSize=1024m");
+        for (String young : List.of("-Xmn1g", "-XX:NewSize=1g", "-XX:NewRatio=2")) {
+            assertThat(given("-Xmx4g", young).withDefaults(SERVER))
+                    .noneMatch(option -> option.startsWith("-XX:MaxNewSize"));
+        }
+        assertThat(given("-Xmx4g", "-XX:MinHeapFreeRatio=50").withDefaults(SERVER))
+                .filteredOn(option -> option.contains("FreeRatio"))
+                .containsExactly("-XX:MinHeapFreeRatio=50");
+        assertThat(given("-Xmx4g", "-XX:MaxHeapFreeRatio=10").withDefaults(SERVER))
+                .filteredOn(option -> option.contains("FreeRatio"))
+                .containsExactly("-XX:MinHeapFreeRatio=10", "-XX:MaxHeapFreeRatio=10");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "2, 24000, 2816",
