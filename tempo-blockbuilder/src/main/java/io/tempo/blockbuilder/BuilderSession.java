@@ -1,5 +1,6 @@
 package io.tempo.blockbuilder;
 
+import com.google.common.base.Throwables;
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionLag;
@@ -14,6 +15,7 @@ import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.SpanLogTick;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.Concurrently;
 
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -30,10 +32,12 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -41,13 +45,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The work of a block-builder while its connections to Kafka hold: cycle by cycle, the partition
- * with the largest lag first, one section at a time.
+ * The work of a block-builder while its connections to Kafka hold: cycle by cycle, the
+ * partitions with the largest lags first. It reads one section of each, as many as there are
+ * processors and memory for, and then writes their blocks in parallel.
  *
  * <p>The order in which a section becomes blocks is what makes every span exist exactly once: its
  * blocks, each with a flag that keeps others from compacting it; then the commit of its end; then
  * the checkpoint in the bucket; then the flags go. Whoever ends in between begins again at the last commit, finds the same section,
- * and leaves alone what is there. Runs on one thread.
+ * and leaves alone what is there. Only one thread at a time calls Kafka.
  */
 final class BuilderSession implements AutoCloseable {
 
@@ -57,6 +62,9 @@ final class BuilderSession implements AutoCloseable {
     private static final Duration IDLE_STEP = Duration.ofMillis(100);
     private static final long TICK_SECONDS = 30;
     private static final long TICK_AGAIN_MILLIS = 1_000;
+
+    /** Bytes of the records whose spans may be in memory together. One section may have more. */
+    private static final long SECTIONS_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     private final BlockBuilderSettings settings;
     private final SpanLogReader reader;
@@ -72,6 +80,36 @@ final class BuilderSession implements AutoCloseable {
     private final SectionSize size;
     private final OwnedPartitions partitions;
     private final SmallBlocks smallBlocks = new SmallBlocks();
+
+    /**
+     * A section that has been read to its end.
+     *
+     * @param next has begun the following section
+     * @param lastMillis the time of its last record
+     */
+    private record Ended(
+            OwnedPartition partition,
+            Section section,
+            OffsetAndMetadata end,
+            long bytes,
+            SectionSpans spans,
+            SectionCutter next,
+            long lastMillis,
+            long beganNanos) {}
+
+    /**
+     * The writing of a section's blocks.
+     *
+     * @param flagged the tenants whose blocks may have a flag
+     * @param blocks gives the tenants whose blocks were written
+     */
+    private record Writing(
+            Ended ended, List<TenantId> flagged, CommitWatch overtaken, FutureTask<Set<TenantId>> blocks) {}
+
+    /** A step of the work on a partition; its result is empty if the partition is done for now. */
+    private interface Step<T> {
+        Optional<T> run() throws IOException, InterruptedException;
+    }
 
     /** The clients of Kafka that a session uses. It closes the reader and the producer. */
     record Clients(
@@ -159,17 +197,55 @@ final class BuilderSession implements AutoCloseable {
     private void workOff() throws InterruptedException {
         while (!stopping.getAsBoolean()) {
             partitions.update();
-            OwnedPartition next = null;
-            for (OwnedPartition p : partitions.all()) {
-                if (p.isWork(clock.millis()) && (next == null || p.lag() > next.lag())) {
-                    next = p;
-                }
-            }
+            List<OwnedPartition> due =
+                    partitions.all().stream()
+                            .filter(p -> p.isWork(clock.millis()))
+                            .sorted(Comparator.comparingLong(OwnedPartition::lag).reversed())
+                            .toList();
             tellStatus();
-            if (next == null) {
+            if (due.isEmpty()) {
                 return;
             }
-            attempt(next);
+            write(read(due));
+        }
+    }
+
+    private List<Ended> read(List<OwnedPartition> due) throws InterruptedException {
+        List<Ended> sections = new ArrayList<>();
+        for (OwnedPartition p : due) {
+            if (p.log().isOwned()) {
+                attempt(p, () -> section(p)).ifPresent(sections::add);
+            }
+            long bytes = sections.stream().mapToLong(Ended::bytes).sum();
+            // The size of the next section is known only when it has been read.
+            if (sections.size() == Runtime.getRuntime().availableProcessors()
+                    || (!sections.isEmpty() && bytes + size.maxBytes() > SECTIONS_BYTES)
+                    || stopping.getAsBoolean()) {
+                break;
+            }
+        }
+        return sections;
+    }
+
+    private void write(List<Ended> sections) throws InterruptedException {
+        List<Writing> writings = new ArrayList<>();
+        for (Ended ended : sections) {
+            attempt(ended.partition, () -> prepare(ended)).ifPresent(writings::add);
+        }
+        try {
+            Concurrently.forEach(writings, writings.size(), writing -> writing.blocks.run());
+        } catch (IOException interrupted) {
+            // Failures of the writing itself are in the results.
+            Thread.interrupted();
+            throw new InterruptedException(interrupted.getMessage());
+        }
+        for (Writing writing : writings) {
+            attempt(
+                    writing.ended.partition,
+                    () -> {
+                        finish(writing);
+                        return Optional.empty();
+                    });
         }
     }
 
@@ -177,16 +253,14 @@ final class BuilderSession implements AutoCloseable {
         status.accept(partitions.all().stream().map(OwnedPartition::status).toList());
     }
 
-    private void attempt(OwnedPartition partition) throws InterruptedException {
-        long began = System.nanoTime();
+    /** Empty also if the step has failed; the partition is then tried again later. */
+    private <T> Optional<T> attempt(OwnedPartition partition, Step<T> step) throws InterruptedException {
         try {
-            if (section(partition)) {
-                partition
-                        .metrics()
-                        .sectionDuration
-                        .record(Duration.ofNanos(System.nanoTime() - began));
+            Optional<T> result = step.run();
+            if (result.isEmpty()) {
+                partition.succeeded();
             }
-            partition.succeeded();
+            return result;
         } catch (OffsetOutOfRangeException e) {
             partitions.lost(e);
         } catch (KafkaException e) {
@@ -200,6 +274,7 @@ final class BuilderSession implements AutoCloseable {
             }
             postpone(partition, e);
         }
+        return Optional.empty();
     }
 
     /** Whether the connections are of use still. */
@@ -235,14 +310,11 @@ final class BuilderSession implements AutoCloseable {
 
     // ---- sections ----
 
-    /**
-     * Reads the next section of a partition, and makes blocks of it if it has ended.
-     *
-     * @return whether it had, and the partition is still ours
-     */
-    private boolean section(OwnedPartition p) throws IOException, InterruptedException {
+    /** Reads the next section of a partition; empty unless it has ended and is still ours. */
+    private Optional<Ended> section(OwnedPartition p) throws IOException, InterruptedException {
+        long began = System.nanoTime();
         if (partitions.skipCommitted(p)) {
-            return false;
+            return Optional.empty();
         }
         completeCommit(p);
         partitions.releaseAllBut(p);
@@ -256,7 +328,7 @@ final class BuilderSession implements AutoCloseable {
             ConsumerRecord<byte[], byte[]> record = next(p);
             if (!p.log().isOwned() || reader.isStuck(p.log())) {
                 reader.release(p.log());
-                return false;
+                return Optional.empty();
             }
             if (record == null) {
                 if (!reader.isAtEnd(p.log())) {
@@ -265,10 +337,10 @@ final class BuilderSession implements AutoCloseable {
                 if (ticked) {
                     // By the broker's clock, which may stamp it, the section is not over yet.
                     p.openUntil(clock.millis() + TICK_AGAIN_MILLIS);
-                    return false;
+                    return Optional.empty();
                 }
                 if (!mayTick(p, cutter, spans)) {
-                    return false;
+                    return Optional.empty();
                 }
                 tick(p.number());
                 ticked = true;
@@ -277,7 +349,7 @@ final class BuilderSession implements AutoCloseable {
             if (cutter == null) {
                 cutter = begin(p, record);
                 if (isLeftForLater(p, cutter) || !lookBack(p, record)) {
-                    return false;
+                    return Optional.empty();
                 }
                 // A copy, since the section is read again if it fails or has not ended.
                 spans.follow(p.repeats().orElseThrow().copy());
@@ -287,11 +359,7 @@ final class BuilderSession implements AutoCloseable {
                 if (cutter.next(record.offset(), record.timestamp(), LogPartition.bytes(record))
                         != SectionCutter.Cut.NONE) {
                     OffsetAndMetadata end = new OffsetAndMetadata(record.offset(), lastEpoch, "");
-                    if (!finish(section, end, bytes, spans, p, cutter)) {
-                        return false;
-                    }
-                    p.lastRecord(lastMillis);
-                    return true;
+                    return Optional.of(new Ended(p, section, end, bytes, spans, cutter, lastMillis, began));
                 }
             }
             p.log().take();
@@ -393,24 +461,20 @@ final class BuilderSession implements AutoCloseable {
     }
 
     /**
-     * Writes the blocks of a section, and commits.
+     * Prepares the writing of a section's blocks.
      *
-     * @return false if its records may be of two topics: one was made anew meanwhile; or if it is
-     *     committed already
+     * @return empty if the partition was lost while others were read; if its records may be of two
+     *     topics, since one was made anew meanwhile; or if it is committed already
      */
-    private boolean finish(
-            Section section,
-            OffsetAndMetadata end,
-            long bytes,
-            SectionSpans spans,
-            OwnedPartition p,
-            SectionCutter next)
-            throws IOException, InterruptedException {
-        CommitWatch overtaken = new CommitWatch(clock, () -> partitions.isOvertaken(p));
-        if (!reader.isSameTopic() || partitions.skipCommitted(p)) {
-            return false;
+    private Optional<Writing> prepare(Ended ended) throws IOException, InterruptedException {
+        OwnedPartition p = ended.partition;
+        Section section = ended.section;
+        long bytes = ended.bytes;
+        CommitWatch overtaken = new CommitWatch(clock, () -> isOvertaken(p));
+        if (!p.log().isOwned() || !reader.isSameTopic() || partitions.skipCommitted(p)) {
+            return Optional.empty();
         }
-        List<TenantSpans> tenants = spans.take();
+        List<TenantSpans> tenants = ended.spans.take();
         metrics.sectionBytes.record(bytes);
         List<TenantId> ids = new ArrayList<>(tenants.size());
         // Another builder may have kept the repeats, and left a flag on their block.
@@ -420,24 +484,45 @@ final class BuilderSession implements AutoCloseable {
         Duration length =
                 bytes < size.maxBytes() / 2
                         ? size.cycle()
-                        : Duration.ofMillis(next.section().firstMillis() - section.firstMillis());
+                        : Duration.ofMillis(ended.next.section().firstMillis() - section.firstMillis());
         smallBlocks.check(tenants, length, admin.partitions());
-        Set<TenantId> written = writer.write(section, end.offset(), tenants, overtaken);
-        if (overtaken.hasFired()) {
-            writer.takeBackCompacted(section, written);
-            writer.deleteFlags(section, ids);
-            return false;
+        FutureTask<Set<TenantId>> blocks =
+                new FutureTask<>(() -> writer.write(section, ended.end.offset(), tenants, overtaken));
+        return Optional.of(new Writing(ended, List.copyOf(ids), overtaken, blocks));
+    }
+
+    /** For the writers, which call Kafka while the session's thread waits for them. */
+    private synchronized boolean isOvertaken(OwnedPartition p) {
+        return partitions.isOvertaken(p);
+    }
+
+    /** Commits a section whose writing has ended, or throws the failure of that. */
+    private void finish(Writing writing) throws IOException, InterruptedException {
+        Ended ended = writing.ended;
+        OwnedPartition p = ended.partition;
+        Section section = ended.section;
+        Set<TenantId> written;
+        try {
+            written = writing.blocks.get();
+        } catch (ExecutionException e) {
+            Throwables.throwIfUnchecked(e.getCause());
+            throw (IOException) e.getCause();
         }
-        SectionCommit note =
-                new SectionCommit(admin.topic(), section, Optional.of(List.copyOf(ids)));
-        commit(p, note, end, written);
+        if (writing.overtaken.hasFired()) {
+            writer.takeBackCompacted(section, written);
+            writer.deleteFlags(section, writing.flagged);
+            return;
+        }
+        SectionCommit note = new SectionCommit(admin.topic(), section, Optional.of(writing.flagged));
+        commit(p, note, ended.end, written);
         // The next section begins with the record that ended this one.
-        long cycle = size.cycleOf(next.endMillis()) - 1;
-        p.committed(end, cycle, note, clock.instant());
-        p.repeats(spans.repeats());
-        LOG.debug("{} up to {}: {} bytes, {} blocks", section, end.offset(), bytes, written.size());
+        long cycle = size.cycleOf(ended.next.endMillis()) - 1;
+        p.committed(ended.end, cycle, note, clock.instant());
+        p.repeats(ended.spans.repeats());
+        LOG.debug("{} up to {}: {} bytes, {} blocks", section, ended.end.offset(), ended.bytes, written.size());
         completeCommit(p);
-        return true;
+        p.lastRecord(ended.lastMillis);
+        p.metrics().sectionDuration.record(Duration.ofNanos(System.nanoTime() - ended.beganNanos));
     }
 
     private void commit(
@@ -452,6 +537,11 @@ final class BuilderSession implements AutoCloseable {
                     section);
             writer.takeBackCompacted(section, written);
             return;
+        }
+        if (!p.log().isOwned()) {
+            // The commit of another section has waited for a rebalance.
+            throw new CommitFailedException(
+                    "partition %d was reassigned; its new owner will commit".formatted(p.number()));
         }
         BlocksKnown known = p.times().commit(end.offset(), clock.millis());
         reader.commit(

@@ -8,6 +8,7 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.ingest.kafka.Section;
+import io.tempo.core.memory.WorkBudget;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -19,22 +20,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Writes the blocks of sections. A block that is there already is left as it is: its content
  * follows from the same records. While the offset of a section is not committed its blocks have a
  * flag beside them, {@value BlockStore#NO_COMPACT_FLAG}, so that nobody compacts, and in the end
  * deletes, what might be written a second time. The flag's text is the offset at which the section
- * ends.
+ * ends. Thread-safe.
  */
 final class SectionWriter {
 
@@ -43,12 +46,14 @@ final class SectionWriter {
     /** Heap for making an index. It is fixed, so that all writers of a block make the same one. */
     private static final long INDEX_BYTES = 32 << 20;
 
-    /** Small blocks that are written at the same time. */
-    private static final int SMALL_AT_A_TIME = 4;
+    /** Small blocks mostly wait for the bucket, so this many are written even on fewer processors. */
+    private static final int LEAST_WRITERS = 4;
 
-    /** Columns of more bytes than this are written one after another. */
-    private static final long SMALL_BYTES = 8 << 20;
+    /** Heap for the writers of all blocks. */
+    private static final long WRITERS_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
+    private final WorkBudget writers =
+            new WorkBudget(WRITERS_BYTES, Math.max(LEAST_WRITERS, WorkBudget.parallelism(WRITERS_BYTES, INDEX_BYTES)));
     private final BlockBuilderSettings settings;
     private final BlockStore store;
     private final BlockBuilderMetrics metrics;
@@ -72,27 +77,25 @@ final class SectionWriter {
     Set<TenantId> write(Section section, long end, List<TenantSpans> tenants, CommitWatch overtaken)
             throws IOException {
         Set<TenantId> written = ConcurrentHashMap.newKeySet();
-        List<TenantSpans> small = new ArrayList<>();
-        Deque<TenantSpans> large = new ArrayDeque<>();
-        for (TenantSpans spans : tenants) {
-            if (spans.memoryBytes() > SMALL_BYTES) {
-                large.add(spans);
-            } else {
-                small.add(spans);
-            }
-        }
+        // The columns of a tenant are garbage once it has left the queue and is written.
+        tenants.sort(Comparator.comparingLong(TenantSpans::memoryBytes));
+        Queue<TenantSpans> waiting = new ConcurrentLinkedQueue<>(tenants);
         tenants.clear();
-        Concurrently.Work<TenantSpans> work =
-                spans -> {
-                    if (!overtaken.hasFired() && write(section, end, spans, overtaken)) {
-                        written.add(spans.tenant());
+        Concurrently.forEach(
+                Collections.nCopies(waiting.size(), waiting),
+                writers.maxTasks(),
+                queue -> {
+                    TenantSpans spans = queue.remove();
+                    // The writer and the index each take up to about as much as the columns.
+                    try (WorkBudget.Grant _ = writers.acquire(2 * spans.memoryBytes())) {
+                        if (!overtaken.hasFired() && write(section, end, spans, overtaken)) {
+                            written.add(spans.tenant());
+                        }
+                    } catch (InterruptedException e) {
+                        Thread.currentThread().interrupt();
+                        throw new InterruptedIOException("interrupted");
                     }
-                };
-        Concurrently.forEach(small, SMALL_AT_A_TIME, work);
-        small.clear();
-        while (!large.isEmpty()) {
-            work.run(large.poll());
-        }
+                });
         return written;
     }
 
@@ -176,7 +179,7 @@ final class SectionWriter {
     void deleteFlags(Section section, List<TenantId> tenants) throws IOException {
         Concurrently.forEach(
                 tenants,
-                SMALL_AT_A_TIME,
+                writers.maxTasks(),
                 tenant -> store.objects().delete(flag(tenant, section.blockId(tenant))));
     }
 

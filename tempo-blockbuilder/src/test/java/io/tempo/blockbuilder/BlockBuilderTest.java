@@ -4,6 +4,7 @@ import static io.tempo.blockbuilder.SpanLogKit.span;
 import static io.tempo.blockbuilder.SpanLogKit.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
@@ -16,12 +17,16 @@ import io.tempo.core.ingest.kafka.SectionSize;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.TraceGroups;
+import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.EncodedTraces;
+import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MutableClock;
 import io.tempo.core.testing.TempoRecords;
 
+import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Records of a real broker become blocks. */
 class BlockBuilderTest {
@@ -85,6 +91,41 @@ class BlockBuilderTest {
                 assertThat(meta.replicationFactor()).isEqualTo(1);
                 assertThat(meta.format()).isEqualTo("vParquet5");
             }
+        }
+    }
+
+    @Test
+    void sectionsOfSeveralPartitionsAreWrittenAtOnceAndFailSeparately() throws Exception {
+        assumeTrue(Runtime.getRuntime().availableProcessors() > 1);
+        FaultyObjectStore objects = new FaultyObjectStore(new LocalObjectStore(directory));
+        String failing = new Section(0, 0, T0).blockId(ACME).toString();
+        AtomicInteger begun = new AtomicInteger();
+        objects.failWhen(
+                (operation, key) -> {
+                    if (operation.equals("create") && key.endsWith(BlockStore.DATA)) {
+                        begun.incrementAndGet();
+                        Eventually.until("both blocks are being written", () -> begun.get() >= 2);
+                        if (key.contains(failing)) {
+                            throw new IOException("no space left");
+                        }
+                    }
+                });
+        try (SpanLogKit log = SpanLogKit.topic("parallel", 2);
+                BlockStore store = TestBuilder.store(objects)) {
+            log.write(0, "acme", T0, value(span(1, 1, T0)));
+            log.write(1, "acme", T0, value(span(2, 2, T0)));
+            log.flush();
+            try (TestBuilder builder = TestBuilder.start(log, store, TestBuilder.USUAL)) {
+                builder.await(
+                        () ->
+                                builder.builder.status().partitions().stream()
+                                        .map(BlockBuilderStatus.Partition::sections)
+                                        .toList()
+                                        .equals(List.of(0L, 1L)));
+                objects.heal();
+                builder.awaitDone();
+            }
+            assertThat(StoredSpans.of(store)).hasSize(2).isEqualTo(StoredSpans.expected(log, TestBuilder.size()));
         }
     }
 

@@ -36,7 +36,7 @@ public final class Receivers implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Receivers.class);
 
     /** Enough for the requests that arrive during a pause of the collector. */
-    private static final int MAX_PLATFORM_THREADS = 128;
+    private static final int MAX_PLATFORM_THREADS = Math.max(128, 8 * Runtime.getRuntime().availableProcessors());
 
     private final IngestThreads workers = new IngestThreads(MAX_PLATFORM_THREADS);
     private final List<Server> servers = new ArrayList<>();

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.config.BlockConfig;
 import io.tempo.core.config.LiveStoreConfig;
+import io.tempo.core.memory.WorkBudget;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +25,8 @@ import java.time.Duration;
  * @param maxBlockBytes estimated size of the block at which a head is cut
  * @param maxLiveTracesBytes memory that the columns of one tenant may take; 0 for no limit
  * @param memoryLimitBytes memory that the columns of all tenants may take
- * @param completeBlockConcurrency blocks that are written or copied at the same time
+ * @param completeBlockConcurrency blocks that may be written or copied at the same time, whatever their sizes
+ * @param maxWriters as many or more; the further ones are written if they fit into {@link #writersBytes}
  * @param completeBlockTimeout how long a block stays here after it was finished
  * @param blockReclaimGrace how long its files stay after that
  * @param blockVersion format of blocks
@@ -41,6 +43,7 @@ public record LiveStoreSettings(
         long maxLiveTracesBytes,
         long memoryLimitBytes,
         int completeBlockConcurrency,
+        int maxWriters,
         Duration completeBlockTimeout,
         Duration blockReclaimGrace,
         BlockVersion blockVersion,
@@ -50,6 +53,9 @@ public record LiveStoreSettings(
 
     /** Larger segments would take longer to write, and their spans would wait longer for an index. */
     private static final long HEAD_BYTES_PER_PROCESSOR = 60 << 20;
+
+    /** For the buffers of a small block and of its upload. */
+    private static final long LEAST_WRITER_BYTES = 32 << 20;
 
     public LiveStoreSettings {
         requireNonNull(walPath, "walPath");
@@ -81,7 +87,10 @@ public record LiveStoreSettings(
                 live.maxBlockBytes(),
                 live.maxLiveTracesBytes(),
                 memoryLimitBytes,
-                live.completeBlockConcurrency(),
+                live.assuredWriters(),
+                live.completeBlockConcurrency().isPresent()
+                        ? live.assuredWriters()
+                        : Math.max(live.assuredWriters(), WorkBudget.parallelism(writersBytes(memoryLimitBytes), LEAST_WRITER_BYTES)),
                 live.completeBlockTimeout(),
                 live.blockReclaimGrace(),
                 BlockVersion.ofFormat(block.version()),
@@ -104,12 +113,28 @@ public record LiveStoreSettings(
                 maxLiveTracesBytes,
                 memoryLimitBytes,
                 completeBlockConcurrency,
+                maxWriters,
                 completeBlockTimeout,
                 blockReclaimGrace,
                 blockVersion,
                 bloomFalsePositive,
                 bloomShardBytes,
                 rowGroupBytes);
+    }
+
+    /** Memory for block writers, beyond the limit. Two segments of full size need nearly all of it. */
+    private static long writersBytes(long memoryLimitBytes) {
+        return memoryLimitBytes / 3;
+    }
+
+    /** A new budget for block writers. */
+    WorkBudget writerBudget() {
+        return new WorkBudget(writersBytes(memoryLimitBytes), maxWriters);
+    }
+
+    /** What a writer of some size takes of that budget: so little that the assured writers fit. */
+    long budgetedBytes(long writerBytes) {
+        return Math.min(writerBytes, writersBytes(memoryLimitBytes) / completeBlockConcurrency);
     }
 
     /** Memory for footers of local blocks, and as much again for their bloom filters. */

@@ -266,8 +266,11 @@ final class LogTakeover {
 
     /** At least one, even without room: answers are partial until the takeover ends. */
     private int largeSegmentsAtOnce() {
-        int most = settings.completeBlockConcurrency();
-        return memory.isNearlyFullWith(most * settings.maxHeadMemoryBytes()) ? 1 : most;
+        int most = settings.maxWriters();
+        while (most > 1 && memory.isNearlyFullWith(most * settings.maxHeadMemoryBytes())) {
+            most--;
+        }
+        return most;
     }
 
     /** The unpublished block of a segment; empty if none is needed. */

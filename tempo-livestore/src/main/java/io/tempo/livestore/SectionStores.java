@@ -56,7 +56,7 @@ public final class SectionStores implements AutoCloseable {
             LocalBlocks.ObjectStores objects) {
         this.lockedDirectory = settings.walPath();
         this.objects = objects;
-        this.tasks = new TaskQueue("live-store-blocks", settings.completeBlockConcurrency());
+        this.tasks = new TaskQueue("live-store-blocks", settings.writerBudget());
         this.context =
                 new LiveContext(
                         settings.withWalPath(settings.walPath().resolve(DIRECTORY)),

@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -27,7 +27,10 @@ final class SegmentCompleter {
     private final LocalBlocks blocks;
     private final TaskQueue tasks;
     private final Consumer<LiveTenant> whenDone;
-    private final AtomicBoolean isIndexing = new AtomicBoolean();
+    
+    /** Skipped indexes are made by at most half of the writers. */
+    private final Semaphore indexers;
+
     private int running;
     private boolean closed;
 
@@ -43,6 +46,7 @@ final class SegmentCompleter {
         this.blocks = blocks;
         this.tasks = tasks;
         this.whenDone = whenDone;
+        this.indexers = new Semaphore(Math.max(1, context.settings().maxWriters() / 2));
     }
 
     // ---- tasks ----
@@ -52,18 +56,23 @@ final class SegmentCompleter {
         Instant now = context.clock().instant();
         for (Segment segment : tenant.cutSegments()) {
             if (segment.retry.claim(now)) {
-                tasks.submit(segment.isSmall(), () -> run(tenant, segment));
+                tasks.submit(segment.isSmall(), context.settings().budgetedBytes(writerBytes(segment)), () -> run(tenant, segment));
             }
         }
         // It takes the place of a writer, so it must not bring the pressure back.
-        if (!context.memory().isNearlyFull() && !isUnderPressure(tenant) && isIndexing.compareAndSet(false, true)) {
+        if (!context.memory().isNearlyFull() && !isUnderPressure(tenant) && indexers.tryAcquire()) {
             List<LocalBlock> skipped = tenant.blocks().takeUnindexed();
             if (skipped.isEmpty()) {
-                isIndexing.set(false);
+                indexers.release();
             } else {
-                tasks.submit(false, () -> index(tenant, skipped));
+                long bytes = context.settings().maxHeadMemoryBytes() / 2;
+                tasks.submit(false, context.settings().budgetedBytes(bytes), () -> index(tenant, skipped));
             }
         }
+    }
+
+    private static long writerBytes(Segment segment) {
+        return (long) (segment.memoryBytes() * WRITER_SHARE);
     }
 
     private boolean isUnderPressure(LiveTenant tenant) {
@@ -82,7 +91,7 @@ final class SegmentCompleter {
             }
         } finally {
             tenant.blocks().release(skipped);
-            isIndexing.set(false);
+            indexers.release();
         }
     }
 
@@ -111,7 +120,7 @@ final class SegmentCompleter {
             metrics.completionRetries.increment();
         }
         long start = System.nanoTime();
-        long writerBytes = (long) (segment.memoryBytes() * WRITER_SHARE);
+        long writerBytes = writerBytes(segment);
         context.memory().addWriting(writerBytes);
         try {
             LocalBlock block = complete(tenant, segment);

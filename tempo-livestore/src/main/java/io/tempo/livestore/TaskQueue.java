@@ -1,5 +1,6 @@
 package io.tempo.livestore;
 
+import io.tempo.core.memory.WorkBudget;
 import io.tempo.core.storage.ThreadPools;
 
 import org.slf4j.Logger;
@@ -14,30 +15,34 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A few threads that write or copy blocks. Small and large blocks take turns, so that thousands of
+ * The threads that write or copy blocks. Small and large blocks take turns, so that thousands of
  * quiet tenants do not delay a busy one until its memory is full. Thread-safe.
  */
 final class TaskQueue {
 
     private static final Logger LOG = LoggerFactory.getLogger(TaskQueue.class);
 
+    private record Task(long heapBytes, Runnable work) {}
+
+    private final WorkBudget budget;
     private final ExecutorService threads;
-    private final Deque<Runnable> small = new ArrayDeque<>();
-    private final Deque<Runnable> large = new ArrayDeque<>();
+    private final Deque<Task> small = new ArrayDeque<>();
+    private final Deque<Task> large = new ArrayDeque<>();
     private boolean smallIsNext;
     private int pending;
 
-    TaskQueue(String name, int concurrency) {
+    TaskQueue(String name, WorkBudget budget) {
+        this.budget = budget;
         threads =
                 Executors.newFixedThreadPool(
-                        concurrency,
+                        budget.maxTasks(),
                         Thread.ofPlatform().daemon().name(name + "-", 0).factory());
     }
 
-    /** Runs a task soon; not at all if the queue was closed. */
-    void submit(boolean isSmall, Runnable task) {
+    /** Runs a task once the budget has room for it; not at all if the queue was closed. */
+    void submit(boolean isSmall, long heapBytes, Runnable task) {
         synchronized (this) {
-            (isSmall ? small : large).add(task);
+            (isSmall ? small : large).add(new Task(heapBytes, task));
             pending++;
         }
         try {
@@ -47,15 +52,17 @@ final class TaskQueue {
         }
     }
 
-    private synchronized Runnable next() {
+    private synchronized Task next() {
         boolean takeSmall = large.isEmpty() || smallIsNext && !small.isEmpty();
         smallIsNext = !takeSmall;
         return (takeSmall ? small : large).remove();
     }
 
-    private void run(Runnable task) {
-        try {
-            task.run();
+    private void run(Task task) {
+        try (WorkBudget.Grant _ = budget.acquire(task.heapBytes())) {
+            task.work().run();
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
         } catch (RuntimeException | Error e) {
             LOG.error("A task of the live-store failed", e);
         } finally {

@@ -159,6 +159,7 @@ class KillTest {
                             250_000_000,
                             Runtime.getRuntime().maxMemory() / 3,
                             2,
+                            2,
                             Duration.ofMillis(300),
                             Duration.ofMillis(50),
                             BlockVersion.VPARQUET5,

@@ -96,6 +96,7 @@ public final class LiveStoreKit implements AutoCloseable {
                 maxLiveTracesBytes,
                 memoryBytes,
                 2,
+                2,
                 Duration.ofMinutes(20),
                 Duration.ofMinutes(2),
                 BlockVersion.VPARQUET5,

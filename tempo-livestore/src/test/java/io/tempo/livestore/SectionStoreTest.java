@@ -67,6 +67,7 @@ class SectionStoreTest {
                         0,
                         1 << 30, // however slow the disk is, there is room for all heads
                         2,
+                        2,
                         Duration.ofMinutes(20),
                         Duration.ofMillis(1),
                         BlockVersion.VPARQUET5,

@@ -338,6 +338,7 @@ final class SimulatedPeers implements AutoCloseable {
                     0,
                     64 << 20,
                     1,
+                    1,
                     Duration.ofSeconds(10),
                     Duration.ZERO,
                     BlockVersion.VPARQUET5,

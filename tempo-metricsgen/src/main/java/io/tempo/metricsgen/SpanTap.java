@@ -15,14 +15,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 
 /**
  * Forwards spans to the store, and queues them for a {@link MetricsGenerator} of the same process.
  * Senders never wait for the generator: spans that do not fit into the queue are left out and
  * counted.
  *
- * <p>Spans that a limit removes from an accepted request are still counted in the metrics.
- * Thread-safe.
+ * <p>Spans that a limit removes from an accepted request are still counted in the metrics. Tenants
+ * are processed in parallel, and the requests of each in order. Thread-safe.
  */
 public final class SpanTap implements SpanSink, AutoCloseable {
 
@@ -35,17 +37,25 @@ public final class SpanTap implements SpanSink, AutoCloseable {
     private final MetricsGenerator generator;
     private final MemoryAccount memory;
     private final int shareRatio;
-    private final Thread thread =
-            Thread.ofPlatform().daemon().name("metrics-generator").unstarted(this::run);
+    private final ExecutorService threads =
+            Executors.newFixedThreadPool(
+                    Runtime.getRuntime().availableProcessors(),
+                    Thread.ofPlatform().daemon().name("metrics-generator-", 0).factory());
 
-    // Guarded by the queue.
-    private final Deque<Stored> queue = new ArrayDeque<>();
-    private final Map<TenantId, Long> queuedBytes = new HashMap<>();
+    /** A tenant is here as long as it has one task, which is queued or running. Guards itself. */
+    private final Map<TenantId, Backlog> backlogs = new HashMap<>();
+
     private boolean closed;
 
     private final Warnings warnings = new Warnings(SpanTap.class);
 
-    private record Stored(TenantId tenant, SpanBatch batch, long bytes) {}
+    private record Stored(SpanBatch batch, long bytes) {}
+
+    /** The requests of a tenant, including the one that is being processed. */
+    private static final class Backlog {
+        final Deque<Stored> requests = new ArrayDeque<>();
+        long bytes;
+    }
 
     /**
      * Starts processing stored spans.
@@ -58,7 +68,6 @@ public final class SpanTap implements SpanSink, AutoCloseable {
         this.generator = generator;
         this.memory = memory;
         this.shareRatio = generator.isMultitenant() ? 1 : Integer.MAX_VALUE;
-        thread.start();
     }
 
     @Override
@@ -72,14 +81,20 @@ public final class SpanTap implements SpanSink, AutoCloseable {
 
     private void offer(TenantId tenant, SpanBatch batch) {
         long size = batch.body().length + (long) batch.spanCount() * BYTES_PER_SPAN;
-        synchronized (queue) {
-            if (queuedBytes.isEmpty()) {
+        synchronized (backlogs) {
+            if (closed) {
+                return;
+            }
+            if (backlogs.isEmpty()) {
                 size = Math.min(size, memory.limit() / 2);
             }
-            if (memory.tryAcquireShare(size, queuedBytes.getOrDefault(tenant, 0L), shareRatio)) {
-                queuedBytes.merge(tenant, size, Long::sum);
-                queue.add(new Stored(tenant, batch, size));
-                queue.notifyAll();
+            Backlog backlog = backlogs.getOrDefault(tenant, new Backlog());
+            if (memory.tryAcquireShare(size, backlog.bytes, shareRatio)) {
+                backlog.requests.add(new Stored(batch, size));
+                backlog.bytes += size;
+                if (backlogs.put(tenant, backlog) == null) {
+                    scheduleOldest(tenant, backlog);
+                }
                 return;
             }
         }
@@ -91,50 +106,45 @@ public final class SpanTap implements SpanSink, AutoCloseable {
                 tenant);
     }
 
-    private void run() {
-        Stored next = next();
-        while (next != null) {
-            try {
-                generator.add(next.tenant(), next.batch());
-            } catch (RuntimeException e) {
-                log.error("Generating metrics from spans of tenant {} failed", next.tenant(), e);
-            }
-            synchronized (queue) {
-                memory.release(next.bytes());
-                queuedBytes.merge(
-                        next.tenant(),
-                        -next.bytes(),
-                        (held, less) -> held + less == 0 ? null : held + less);
-            }
-            next = next();
-        }
+    /** One request at a time, so that tenants take turns. */
+    private void scheduleOldest(TenantId tenant, Backlog backlog) {
+        SpanBatch oldest = backlog.requests.element().batch();
+        threads.execute(() -> process(tenant, oldest, backlog));
     }
 
-    /** Waits for the next request in the queue; null after close. */
-    private Stored next() {
-        synchronized (queue) {
-            while (queue.isEmpty() && !closed) {
-                try {
-                    queue.wait();
-                } catch (InterruptedException e) {
-                    return null;
+    private void process(TenantId tenant, SpanBatch batch, Backlog backlog) {
+        try {
+            generator.add(tenant, batch);
+        } catch (RuntimeException e) {
+            log.error("Generating metrics from spans of tenant {} failed", tenant, e);
+        } finally {
+            synchronized (backlogs) {
+                long bytes = backlog.requests.remove().bytes();
+                backlog.bytes -= bytes;
+                memory.release(bytes);
+                if (backlog.requests.isEmpty()) {
+                    backlogs.remove(tenant);
+                    backlogs.notifyAll();
+                } else {
+                    scheduleOldest(tenant, backlog);
                 }
             }
-            return queue.poll();
         }
     }
 
     /** Returns when all queued spans have been processed. */
     @Override
     public void close() {
-        synchronized (queue) {
+        synchronized (backlogs) {
             closed = true;
-            queue.notifyAll();
-        }
-        try {
-            thread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            try {
+                while (!backlogs.isEmpty()) {
+                    backlogs.wait();
+                }
+                threads.shutdown();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 }

@@ -9,10 +9,11 @@ import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.backend.worker.BlockIndexer;
 import io.tempo.backend.worker.BlockRewriter;
-import io.tempo.backend.worker.OthersLoad;
+import io.tempo.backend.worker.WorkerResources;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.schema.HostName;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.peers.LeaseWatch;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
@@ -82,10 +83,13 @@ final class BackendParts {
     /**
      * Creates a worker, which the caller adds and starts.
      *
-     * @param timeToFinish how long a shutdown waits for a running job
+     * @param timeToFinish how long a shutdown waits for running jobs
      */
     static BackendWorker worker(
             Shell shell, BlockStore store, JobSource jobs, Duration timeToFinish) {
+        MemoryAccount memory = shell.memory().account(MemoryShare.BACKEND);
+        // Beside ingest and queries, the second half is used only while they leave it free.
+        long maxJobBytes = memory.limit() / (shell.config().target() == Target.ALL ? 2 : 1);
         return new BackendWorker(
                 jobs,
                 name(),
@@ -93,17 +97,11 @@ final class BackendParts {
                         store,
                         shell.config().storage().trace().block(),
                         shell.tenants()::dedicatedColumns,
-                        shell.memory().account(MemoryShare.BACKEND),
                         shell.metrics()),
-                new BlockIndexer(
-                        shell.indexes(store),
-                        shell.memory().bytes(MemoryShare.BACKEND) / 2,
-                        shell.metrics()),
-                shell.memory().account(MemoryShare.BACKEND),
+                new BlockIndexer(shell.indexes(store), shell.metrics()),
+                WorkerResources.of(shell.memory().pool(), memory, maxJobBytes),
                 shell.config().backendWorker().backoff(),
                 shell.config().backendSchedulerClient().grpcClientConfig().backoffConfig(),
-                timeToFinish,
-                new OthersLoad(),
-                shell.memory().pool().queries()::hasQueries);
+                timeToFinish);
     }
 }

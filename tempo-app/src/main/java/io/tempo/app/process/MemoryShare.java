@@ -14,7 +14,7 @@ enum MemoryShare {
     SERIES,
     /** Stored spans that the metrics-generator has yet to see. */
     GENERATOR_INPUT,
-    /** The job of a backend-worker: a merge, an index, or the search of a redaction. */
+    /** The jobs of a backend-worker: merges, indexes, and the searches of redactions. */
     BACKEND,
     /** Footers of blocks. */
     READER_CACHE,
@@ -37,7 +37,7 @@ enum MemoryShare {
                         // Thousands of tenants need room for series more than for a cache.
                         case SERIES -> multitenant ? 1.0 / 5 : 1.0 / 12;
                         case COLUMN_CACHE -> multitenant ? 1.0 / 12 : 1.0 / 8;
-                        case BACKEND -> 1.0 / 6;
+                        case BACKEND -> 1.0 / 3;
                         case INDEX_CACHE -> 1.0 / 16;
                         case GENERATOR_INPUT, READER_CACHE, BLOOM_CACHE, RESULT_CACHE -> 1.0 / 32;
                     };

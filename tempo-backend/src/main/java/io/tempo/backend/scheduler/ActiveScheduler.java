@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,6 +76,9 @@ final class ActiveScheduler {
 
     /** The last heartbeat of each job; none for jobs that the previous lease holder assigned. */
     private final Map<UUID, Long> heartbeatNanos = new ConcurrentHashMap<>();
+
+    /** The space that the output of each merge may take. Guarded by the job lock. */
+    private final Map<UUID, Long> mergeBytes = new HashMap<>();
 
     ActiveScheduler(
             Ledger ledger,
@@ -183,16 +187,24 @@ final class ActiveScheduler {
             for (MergeQueue.Merge merge = merges.next(ledger.state());
                     merge != null;
                     merge = merges.next(ledger.state())) {
-                if (disk.hasRoomFor(context.sizes().of(merge.inputs()))
+                long bytes = context.sizes().of(merge.inputs());
+                if (disk.hasRoomFor(bytes + bytesOfRunningMerges())
                         && knowsAllParts(merge)
                         && areIdle(merge.inputs())) {
-                    return Optional.of(begin(merge, worker));
+                    BlockJob job = begin(merge, worker);
+                    mergeBytes.put(job.id(), bytes);
+                    return Optional.of(job);
                 }
                 context.metrics().dropped(merge.tenant(), merge.kind());
             }
             context.metrics().notFound(worker);
             return Optional.empty();
         }
+    }
+
+    private long bytesOfRunningMerges() {
+        mergeBytes.keySet().retainAll(ledger.state().jobs().stream().map(RunningJob::id).toList());
+        return mergeBytes.values().stream().mapToLong(Long::longValue).sum();
     }
 
     /** As {@link JobSource#nextIndexJob}. */

@@ -28,6 +28,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -225,9 +226,10 @@ final class MergeQueue {
         plannedAt = context.clocks().nanos();
         changed = false;
         Set<UUID> excluded = state.excluded(context.clocks().now());
+        Set<UUID> busy = state.busy();
         List<Offer> offers = new ArrayList<>();
         for (TenantId tenant : context.blocks().tenants()) {
-            Offer offer = offer(tenant, excluded, state.retention().since());
+            Offer offer = offer(tenant, excluded, busy, state.retention().since());
             context.metrics().outstanding(tenant, offer.inputs());
             offers.add(offer);
         }
@@ -246,7 +248,8 @@ final class MergeQueue {
         }
     }
 
-    private Offer offer(TenantId tenant, Set<UUID> excluded, Instant retentionSince) {
+    private Offer offer(
+            TenantId tenant, Set<UUID> excluded, Set<UUID> busy, Instant retentionSince) {
         CompactionPolicy policy = context.policy().apply(tenant);
         List<BlockMeta> live = context.blocks().blocks(tenant).live();
         List<BlockMeta> free = new ArrayList<>();
@@ -265,11 +268,19 @@ final class MergeQueue {
         merges.addAll(mergesOfDuplicates(tenant, free, excluded));
         Set<BlockMeta> merged = new HashSet<>();
         List<BlockMeta> mergeable = mergeable(tenant, free);
+        Predicate<List<BlockMeta>> isPremature =
+                MergeSelection.premature(
+                        live.stream().filter(block -> busy.contains(block.blockId())).toList(),
+                        limits(policy));
         for (List<BlockMeta> inputs : select(live, mergeable, policy, retentionSince)) {
+            merged.addAll(inputs);
+            if (isPremature.test(inputs)) {
+                changed = true; // a commit can end without a notice
+                continue;
+            }
             BlockMeta last = Collections.max(inputs, Comparator.comparing(BlockMeta::endTime));
             Lifetime lifetime = policy.retention().of(last, retentionSince);
             merges.add(new Merge(tenant, inputs, lifetime.expired(asOf), asOf));
-            merged.addAll(inputs);
         }
         for (BlockMeta block : free) {
             Lifetime lifetime = policy.retention().of(block, retentionSince);

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
@@ -212,6 +213,30 @@ final class MergeSelection {
                                         : inputs)
                 .filter(inputs -> inputs.size() >= limits.minInputs())
                 .toList();
+    }
+
+    /**
+     * Tells the merges that had better wait for the output of a running one: those of merged blocks
+     * in its window that have room for more. Otherwise parallel jobs would rewrite spans more often
+     * than a single worker does.
+     *
+     * @param busy the blocks of running jobs
+     */
+    static Predicate<List<BlockMeta>> premature(Collection<BlockMeta> busy, MergeLimits limits) {
+        Set<Long> windows =
+                busy.stream()
+                        .map(b -> window(b.endTime(), limits.window()))
+                        .collect(Collectors.toSet());
+        return inputs -> {
+            long bytes = inputs.stream().mapToLong(BlockMeta::size).sum();
+            long traces = inputs.stream().mapToLong(BlockMeta::totalObjects).sum();
+            return windows.contains(window(inputs.getLast().endTime(), limits.window()))
+                    && inputs.getLast().compactionLevel() > 0
+                    && inputs.size() < limits.maxInputs()
+                    && !limits.isEnough(bytes)
+                    && bytes <= limits.maxBytes() / 2
+                    && traces <= limits.maxTraces() / 2;
+        };
     }
 
     /** Drops the largest of sorted inputs, so that late blocks do not each rewrite a window. */

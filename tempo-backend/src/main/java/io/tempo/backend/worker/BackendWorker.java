@@ -6,7 +6,7 @@ import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
-import io.tempo.core.memory.MemoryAccount;
+import io.tempo.core.memory.WorkBudget;
 import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
@@ -15,13 +15,20 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
-import java.util.function.DoubleSupplier;
+import java.util.concurrent.atomic.AtomicLong;
 
-/** Polls a scheduler for jobs and runs them, one at a time. Thread-safe. */
+/**
+ * Polls a scheduler for jobs and runs them: always one, and more as far as processors and memory
+ * are free ({@link JobPacing}). Thread-safe.
+ */
 public final class BackendWorker implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackendWorker.class);
@@ -34,26 +41,29 @@ public final class BackendWorker implements AutoCloseable {
     /** One in this many requests for a job asks for an index job first. */
     private static final int INDEX_TURN = 4;
 
+    /** The sums of a day file may be 3% of its blocks, and must fit into an eighth of its heap. */
+    private static final int DAY_INPUT_BYTES_PER_HEAP_BYTE = 4;
+
     private final JobSource jobs;
     private final String name;
     private final BlockRewriter rewriter;
     private final BlockIndexer indexer;
-    private final MemoryAccount memory;
-    private final BackoffConfig pauses;
+    private final WorkerResources resources;
+    private final WorkBudget budget;
     private final BackoffConfig retries;
     private final Duration timeToFinish;
-    private final LowPriority priority;
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private final Thread thread;
+    private final List<Thread> threads = new ArrayList<>();
+    private final JobPacing pacing;
+    private final JobPolls polls;
     private final PeriodicTask heartbeats;
+    private final AtomicLong turns = new AtomicLong();
 
     /** The last error in calling the scheduler; "" if the call succeeded. */
     private volatile String problem = "";
 
-    private long turns;
-
-    /** The running job; null while the thread must not be interrupted. */
-    private BlockJob current;
+    /** The threads that may be interrupted, by their jobs. Guarded by this. */
+    private final Map<UUID, Thread> running = new HashMap<>();
 
     /**
      * Creates a worker, which is idle until it is {@linkplain #start started}.
@@ -61,32 +71,36 @@ public final class BackendWorker implements AutoCloseable {
      * @param name unique among workers
      * @param pauses between polls while there is no job
      * @param retries pauses after failed calls
-     * @param timeToFinish how long {@link #close} waits for a running job
-     * @param others the share of the processors that other work has used since the last call; a
-     *     merge waits while it is high
-     * @param hasQueries whether a query runs in this process; a merge then waits longer
+     * @param timeToFinish how long {@link #close} waits for running jobs
      */
     public BackendWorker(
             JobSource jobs,
             String name,
             BlockRewriter rewriter,
             BlockIndexer indexer,
-            MemoryAccount memory,
+            WorkerResources resources,
             BackoffConfig pauses,
             BackoffConfig retries,
-            Duration timeToFinish,
-            DoubleSupplier others,
-            BooleanSupplier hasQueries) {
+            Duration timeToFinish) {
         this.jobs = jobs;
         this.name = name;
         this.rewriter = rewriter;
         this.indexer = indexer;
-        this.memory = memory;
-        this.pauses = pauses;
+        this.resources = resources;
+        this.budget = new WorkBudget(resources.memory().limit(), resources.maxJobs());
         this.retries = retries;
         this.timeToFinish = timeToFinish;
-        this.priority = new LowPriority(others, hasQueries, this::pause);
-        this.thread = Thread.ofPlatform().daemon().name("backend-worker").unstarted(this::work);
+        Thread.Builder builder = Thread.ofPlatform().daemon().name("backend-worker-", 0);
+        for (int i = 0; i < resources.maxJobs(); i++) {
+            threads.add(builder.unstarted(this::work));
+        }
+        this.pacing = new JobPacing(resources, threads, this::pause);
+        this.polls =
+                new JobPolls(
+                        pacing::hasRoomBeside,
+                        jobs::hasUrgentWork,
+                        misses -> (problem.isEmpty() ? pauses : retries).after(misses),
+                        pacing::wasIdle);
         this.heartbeats =
                 new PeriodicTask(
                         "backend-worker-heartbeat",
@@ -98,39 +112,25 @@ public final class BackendWorker implements AutoCloseable {
     /** Starts polling for jobs. */
     public void start() {
         heartbeats.start(JobSource.HEARTBEAT_INTERVAL);
-        thread.start();
+        threads.forEach(Thread::start);
     }
 
     private void work() {
-        int without = 0;
-        while (!idle(without == 0 ? Duration.ZERO : waitAfter(without))) {
-            Optional<BlockJob> job = next();
-            if (job.isEmpty()) {
-                priority.wasIdle(waitAfter(++without));
-                continue;
+        try {
+            while (polls.awaitTurn()) {
+                Optional<BlockJob> job = next();
+                polls.polled(job.isPresent());
+                if (job.isPresent()) {
+                    try {
+                        report(job.get(), run(job.get()));
+                    } finally {
+                        polls.jobEnded();
+                    }
+                }
             }
-            without = 0;
-            report(job.get(), run(job.get()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
-    }
-
-    private Duration waitAfter(int questions) {
-        return (problem.isEmpty() ? pauses : retries).after(questions);
-    }
-
-    /** As {@link #pause}, but ends within a second of the scheduler having urgent work. */
-    private boolean idle(Duration time) {
-        Duration second = Duration.ofSeconds(1);
-        Duration left = time;
-        for (; left.compareTo(second) > 0; left = left.minus(second)) {
-            if (pause(second)) {
-                return true;
-            }
-            if (jobs.hasUrgentWork()) {
-                return false;
-            }
-        }
-        return pause(left);
     }
 
     /** Waits; true if the worker is stopping. */
@@ -146,7 +146,7 @@ public final class BackendWorker implements AutoCloseable {
     private Optional<BlockJob> next() {
         try {
             // Where there is always something to merge, indexes would otherwise never be made.
-            boolean indexFirst = ++turns % INDEX_TURN == 0 && !jobs.hasUrgentWork();
+            boolean indexFirst = turns.incrementAndGet() % INDEX_TURN == 0 && !jobs.hasUrgentWork();
             Optional<BlockJob> job = indexFirst ? jobs.nextIndexJob(name) : Optional.empty();
             if (job.isEmpty()) {
                 job = jobs.next(name);
@@ -184,30 +184,50 @@ public final class BackendWorker implements AutoCloseable {
 
     private BlockJobResult run(BlockJob job) {
         synchronized (this) {
-            current = job;
+            running.put(job.id(), Thread.currentThread());
         }
-        try {
-            boolean indexes = job.kind() == JobKind.INDEX;
-            // Somebody waits for a redaction.
-            Runnable pace =
-                    indexes || job.operation() instanceof BlockJob.Merge
-                            ? priority.ofJob(job.inputs().stream().mapToLong(BlockMeta::size).sum())
-                            : () -> {};
-            memory.set(indexes ? indexer.heapBytes() : 0);
-            BlockJobResult result =
-                    indexes ? indexer.run(job, jobs, pace) : rewriter.run(job, pace);
+        boolean indexes = job.kind() == JobKind.INDEX;
+        // Somebody waits for a redaction.
+        boolean isUrgent = !indexes && !(job.operation() instanceof BlockJob.Merge);
+        try (WorkBudget.Grant grant = budget.acquire(wantedBytes(job));
+                JobMemory memory = new JobMemory(resources.memory(), limitBytes(grant));
+                JobPacing.Pace pace = pacing.begin(inputBytes(job), isUrgent)) {
+            if (stopping.getCount() == 0) {
+                return new BlockJobResult.Returned();
+            }
+            if (indexes) {
+                return indexer.run(job, jobs, memory.set(Long.MAX_VALUE), pace);
+            }
+            BlockJobResult result = rewriter.run(job, memory, pace);
             if (result instanceof BlockJobResult.Rewritten(BlockMeta block) && block != null) {
-                memory.set(indexer.heapBytes());
-                indexer.indexNewBlock(block, jobs, pace);
+                indexer.indexNewBlock(block, jobs, memory.set(Long.MAX_VALUE), pace);
             }
             return result;
+        } catch (InterruptedException e) {
+            return new BlockJobResult.Returned();
         } finally {
-            memory.set(0);
             synchronized (this) {
-                current = null;
+                running.remove(job.id());
                 Thread.interrupted(); // clears an interrupt that arrived after the job
             }
         }
+    }
+
+    /** The heap that a job can use beyond an equal share; fewer jobs then run beside it. */
+    private long wantedBytes(BlockJob job) {
+        long wanted =
+                job.operation() instanceof BlockJob.IndexDay
+                        ? inputBytes(job) / DAY_INPUT_BYTES_PER_HEAP_BYTE
+                        : BlockRewriter.assembledBytes(job);
+        return Math.min(wanted, resources.maxJobBytes());
+    }
+
+    private long limitBytes(WorkBudget.Grant grant) {
+        return Math.min(grant.bytes(), resources.maxJobBytes());
+    }
+
+    private static long inputBytes(BlockJob job) {
+        return job.inputs().stream().mapToLong(BlockMeta::size).sum();
     }
 
     private void report(BlockJob job, BlockJobResult result) {
@@ -231,41 +251,52 @@ public final class BackendWorker implements AutoCloseable {
     }
 
     private void heartbeat() throws IOException {
-        BlockJob job;
-        synchronized (this) {
-            job = current;
-        }
-        if (job != null && !jobs.isWanted(job.id())) {
-            LOG.info("job {} was cancelled by the scheduler", job.id());
-            interrupt(job);
+        for (UUID job : runningJobs()) {
+            // A job that has ended meanwhile is no longer wanted either.
+            if (!jobs.isWanted(job) && interrupt(job)) {
+                LOG.info("job {} was cancelled by the scheduler", job);
+            }
         }
     }
 
-    /** Interrupts a job if it is still running. */
-    private synchronized void interrupt(BlockJob job) {
-        if (job != null && job.equals(current)) {
+    private synchronized List<UUID> runningJobs() {
+        return List.copyOf(running.keySet());
+    }
+
+    /** Interrupts a job; false if it is no longer running. */
+    private synchronized boolean interrupt(UUID job) {
+        Thread thread = running.get(job);
+        if (thread != null) {
             thread.interrupt();
         }
+        return thread != null;
     }
 
-    /** Finishes the running job, or returns it to the scheduler if that takes too long. */
+    /** Finishes the running jobs, or returns them to the scheduler if that takes too long. */
     @Override
     public void close() {
+        polls.stop();
         stopping.countDown();
         try {
-            if (thread.isAlive() && !thread.join(timeToFinish)) {
-                BlockJob job;
-                synchronized (this) {
-                    job = current;
-                }
-                interrupt(job);
-                if (!thread.join(LONGEST_TO_STOP)) {
-                    LOG.warn("job {} has not stopped", job == null ? "" : job.id());
+            if (!awaitThreads(timeToFinish)) {
+                runningJobs().forEach(this::interrupt);
+                if (!awaitThreads(LONGEST_TO_STOP)) {
+                    LOG.warn("the backend-worker has not stopped; running jobs: {}", runningJobs());
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         heartbeats.close();
+    }
+
+    private boolean awaitThreads(Duration most) throws InterruptedException {
+        long deadline = System.nanoTime() + most.toNanos();
+        for (Thread thread : threads) {
+            if (thread.isAlive() && !thread.join(Duration.ofNanos(deadline - System.nanoTime()))) {
+                return false;
+            }
+        }
+        return true;
     }
 }

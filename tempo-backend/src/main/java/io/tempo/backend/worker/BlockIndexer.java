@@ -26,7 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
-/** Runs index jobs, one at a time. */
+/** Runs index jobs. Thread-safe. */
 public final class BlockIndexer {
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockIndexer.class);
@@ -38,21 +38,14 @@ public final class BlockIndexer {
     private static final int FRAGMENT_BYTES = 128;
 
     private final IndexStore store;
-    private final long memoryBytes;
     private final Counter blockIndexes;
     private final Counter dayFiles;
     private final Counter errors;
     private final Counter omittedFields;
     private final Warnings warnings = new Warnings(BlockIndexer.class);
 
-    /**
-     * Creates an indexer.
-     *
-     * @param memoryBytes heap that a job may take, beside the columns of one row group
-     */
-    public BlockIndexer(IndexStore store, long memoryBytes, MeterRegistry registry) {
+    public BlockIndexer(IndexStore store, MeterRegistry registry) {
         this.store = store;
-        this.memoryBytes = memoryBytes;
         String written = "tempo_backend_worker_index_files_written_total";
         this.blockIndexes = registry.counter(written, "type", "block");
         this.dayFiles = registry.counter(written, "type", "day");
@@ -60,21 +53,25 @@ public final class BlockIndexer {
         this.omittedFields = registry.counter("tempo_backend_worker_index_omitted_fields_total");
     }
 
-    /** What a job takes: its own memory, and as much again for the columns of a row group. */
-    long heapBytes() {
-        return 2 * memoryBytes;
+    /** Half of a job's heap is for the columns of a row group. */
+    private static long builderBytes(long heapBytes) {
+        return heapBytes / 2;
     }
 
     /**
      * Runs a job. A block that fails does not hold up the others. The job ends early, with the
      * files made so far, if the thread is interrupted or the scheduler no longer wants it.
+     *
+     * @param heapBytes that the job may take
      */
-    public BlockJobResult run(BlockJob job, JobSource scheduler) {
-        return run(job, scheduler, () -> {});
+    public BlockJobResult run(BlockJob job, JobSource scheduler, long heapBytes) {
+        return run(job, scheduler, heapBytes, () -> {});
     }
 
-    /** Runs a job as {@link #run(BlockJob, JobSource)} does; {@code pace} may delay each step. */
-    BlockJobResult run(BlockJob job, JobSource scheduler, Runnable pace) {
+    /**
+     * Runs a job as {@link #run(BlockJob, JobSource, long)} does; {@code pace} may delay each step.
+     */
+    BlockJobResult run(BlockJob job, JobSource scheduler, long heapBytes, Runnable pace) {
         BooleanSupplier cancelled = paced(new Cancellation(job.id(), scheduler), pace);
         List<List<BlockMeta>> files =
                 job.operation() instanceof BlockJob.IndexDay
@@ -84,7 +81,7 @@ public final class BlockIndexer {
         String problem = "";
         for (List<BlockMeta> blocks : files) {
             try {
-                IndexEntry file = write(job, blocks, scheduler, cancelled);
+                IndexEntry file = write(job, blocks, scheduler, builderBytes(heapBytes), cancelled);
                 made.add(file);
                 (file.isDayFile() ? dayFiles : blockIndexes).increment();
                 if (!file.isDayFile()) {
@@ -122,7 +119,11 @@ public final class BlockIndexer {
     }
 
     private IndexEntry write(
-            BlockJob job, List<BlockMeta> blocks, JobSource scheduler, BooleanSupplier cancelled)
+            BlockJob job,
+            List<BlockMeta> blocks,
+            JobSource scheduler,
+            long memoryBytes,
+            BooleanSupplier cancelled)
             throws IOException {
         if (job.operation() instanceof BlockJob.IndexDay day) {
             return store.writeDayFile(job.tenant(), day.day(), blocks, memoryBytes, cancelled);
@@ -131,14 +132,16 @@ public final class BlockIndexer {
         Optional<IndexEntry> early = store.verifiedEarlyIndex(block);
         return early.isPresent()
                 ? early.get()
-                : store.writeBlockIndex(block, copyFiles(block, scheduler), memoryBytes, cancelled);
+                : store.writeBlockIndex(
+                        block, copyFiles(block, scheduler, memoryBytes), memoryBytes, cancelled);
     }
 
     /** Indexes the output of a merge before it replaces its inputs, which have indexes too. */
-    void indexNewBlock(BlockMeta block, JobSource scheduler, Runnable pace) {
+    void indexNewBlock(BlockMeta block, JobSource scheduler, long heapBytes, Runnable pace) {
+        long memoryBytes = builderBytes(heapBytes);
         store.indexNewBlock(
                 block,
-                () -> copyFiles(block, scheduler),
+                () -> copyFiles(block, scheduler, memoryBytes),
                 memoryBytes,
                 paced(Thread.currentThread()::isInterrupted, pace));
     }
@@ -151,7 +154,8 @@ public final class BlockIndexer {
     }
 
     /** The neighbours are asked for only now: the later ones were written during the merge. */
-    private Optional<TraceCopiesPart> copyFiles(BlockMeta block, JobSource scheduler) {
+    private Optional<TraceCopiesPart> copyFiles(
+            BlockMeta block, JobSource scheduler, long memoryBytes) {
         if (block.size() < LEAST_COPIED_BYTES) {
             return Optional.empty();
         }

@@ -40,7 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Runs jobs, one at a time. */
+/** Runs the jobs that merge, rewrite or search blocks. Thread-safe. */
 public final class BlockRewriter {
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockRewriter.class);
@@ -54,7 +54,6 @@ public final class BlockRewriter {
     private final BlockStore store;
     private final BlockConfig config;
     private final Function<TenantId, List<DedicatedColumn>> dedicatedColumns;
-    private final MemoryAccount memory;
     private final WorkerMetrics metrics;
 
     /**
@@ -67,12 +66,10 @@ public final class BlockRewriter {
             BlockStore store,
             BlockConfig config,
             Function<TenantId, List<DedicatedColumn>> dedicatedColumns,
-            MemoryAccount memory,
             MeterRegistry registry) {
         this.store = store;
         this.config = config;
         this.dedicatedColumns = dedicatedColumns;
-        this.memory = memory;
         this.metrics = new WorkerMetrics(registry);
     }
 
@@ -80,14 +77,33 @@ public final class BlockRewriter {
         return metrics;
     }
 
+    /** The heap that a job may need for whole traces, in bytes; 0 if it assembles none. */
+    static long assembledBytes(BlockJob job) {
+        boolean assembles =
+                switch (job.operation()) {
+                    case BlockJob.DropDuplicates _ -> true;
+                    case BlockJob.Drop drop -> !drop.others().isEmpty();
+                    case BlockJob.Search search -> !search.others().isEmpty();
+                    case BlockJob.Merge _,
+                            BlockJob.Count _,
+                            BlockJob.IndexBlocks _,
+                            BlockJob.IndexDay _ ->
+                            false;
+                };
+        return assembles ? ASSEMBLED_BYTES : 0;
+    }
+
     /** Runs a job. If the thread is interrupted, the result is {@code Returned}. */
     public BlockJobResult run(BlockJob job) {
-        return run(job, () -> {});
+        long bytes = BlockMerger.DEFAULT_MEMORY_BYTES;
+        return run(job, new JobMemory(new MemoryAccount(bytes), bytes), () -> {});
     }
 
     /** Runs a job as {@link #run(BlockJob)} does; {@code pace} may delay each read of a merge. */
-    BlockJobResult run(BlockJob job, Runnable pace) {
-        BlockJobResult result = attempt(job, pace);
+    BlockJobResult run(BlockJob job, JobMemory memory, Runnable pace) {
+        // Counted only: the limit of a trace must not depend on the load.
+        memory.set(assembledBytes(job));
+        BlockJobResult result = attempt(job, memory, pace);
         if (result instanceof BlockJobResult.Rewritten
                 || result instanceof BlockJobResult.Unchanged
                 || result instanceof BlockJobResult.Oversized) {
@@ -101,7 +117,7 @@ public final class BlockRewriter {
         return interrupted ? new BlockJobResult.Returned() : result;
     }
 
-    private BlockJobResult attempt(BlockJob job, Runnable pace) {
+    private BlockJobResult attempt(BlockJob job, JobMemory memory, Runnable pace) {
         boolean readsAll =
                 job.operation() instanceof BlockJob.Merge
                         || job.operation() instanceof BlockJob.DropDuplicates
@@ -119,11 +135,11 @@ public final class BlockRewriter {
                 }
             }
             return switch (job.operation()) {
-                case BlockJob.Merge _ -> merge(job, inputs, null);
+                case BlockJob.Merge _ -> merge(job, inputs, null, memory);
                 case BlockJob.DropDuplicates(List<BlockMeta> originals) ->
-                        dropDuplicates(job, inputs, originals);
+                        dropDuplicates(job, inputs, originals, memory);
                 case BlockJob.Drop(TraceChoice traces, List<BlockMeta> others) ->
-                        drop(job, inputs, filter(job, traces, others));
+                        drop(job, inputs, filter(job, traces, others), memory);
                 case BlockJob.Count(TraceChoice traces) -> count(inputs, filter(job, traces));
                 case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
                         search(job, inputs, filter(job, traces, others));
@@ -150,14 +166,13 @@ public final class BlockRewriter {
         if (others.isEmpty()) {
             return filter(job, traces);
         }
-        // Counted only: the limit of a trace must not depend on the load.
-        memory.set(ASSEMBLED_BYTES);
         return WholeTraceFilter.of(
                 traces, filter(job, traces), store, job.inputs(), others, ASSEMBLED_BYTES);
     }
 
     /** Writes the new block; {@code filter} is null if all traces stay. */
-    private BlockJobResult merge(BlockJob job, List<BlockReader> inputs, DropFilter filter)
+    private BlockJobResult merge(
+            BlockJob job, List<BlockReader> inputs, DropFilter filter, JobMemory memory)
             throws IOException {
         // Rewriting a single block joins nothing, and a redaction must not be refused.
         Optional<OversizedTrace> oversized =
@@ -175,7 +190,7 @@ public final class BlockRewriter {
                                     OversizedTrace.MAX_BYTES >> 20));
         }
         boolean isUnchecked = inputs.size() == 1 && largest(job).bloomChecksums().isEmpty();
-        return write(job, inputs, filter, isUnchecked);
+        return write(job, inputs, filter, memory, isUnchecked);
     }
 
     /**
@@ -184,7 +199,11 @@ public final class BlockRewriter {
      * @param mayHaveDuplicates whether it must remain a {@link PossibleDuplicate} if its input was
      */
     private BlockJobResult write(
-            BlockJob job, List<BlockReader> inputs, DropFilter filter, boolean mayHaveDuplicates)
+            BlockJob job,
+            List<BlockReader> inputs,
+            DropFilter filter,
+            JobMemory memory,
+            boolean mayHaveDuplicates)
             throws IOException {
         BlockMerger.Merged merged =
                 new BlockMerger(spec(job), filter, store::create, memory::set).merge(inputs);
@@ -195,8 +214,8 @@ public final class BlockRewriter {
     }
 
     private BlockJobResult dropDuplicates(
-            BlockJob job, List<BlockReader> inputs, List<BlockMeta> originals) throws IOException {
-        memory.set(ASSEMBLED_BYTES);
+            BlockJob job, List<BlockReader> inputs, List<BlockMeta> originals, JobMemory memory)
+            throws IOException {
         PossibleDuplicate candidate = new PossibleDuplicate(job.inputs().getFirst(), originals);
         DuplicateTraces duplicates = DuplicateTraces.find(store, candidate, ASSEMBLED_BYTES);
         DropFilter filter =
@@ -207,17 +226,18 @@ public final class BlockRewriter {
                     }
                     return dropped;
                 };
-        return write(job, inputs, filter, duplicates.hasOthers());
+        return write(job, inputs, filter, memory, duplicates.hasOthers());
     }
 
-    private BlockJobResult drop(BlockJob job, List<BlockReader> inputs, DropFilter filter)
+    private BlockJobResult drop(
+            BlockJob job, List<BlockReader> inputs, DropFilter filter, JobMemory memory)
             throws IOException {
         if (inputs.size() > 1) {
-            return merge(job, inputs, filter);
+            return merge(job, inputs, filter, memory);
         }
         BlockJobResult counted = count(inputs, filter);
         return counted instanceof BlockJobResult.Unchanged(long found) && found > 0
-                ? merge(job, inputs, filter)
+                ? merge(job, inputs, filter, memory)
                 : counted;
     }
 

@@ -6,15 +6,18 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Predicate;
 
 /**
- * Pauses the jobs of a worker while queries, or a burst of other work, need the processors. A
- * worker pauses at most as long as it has been idle, so jobs cannot pile up. For one thread.
+ * Pauses the oldest job of a worker while queries, or a burst of other work, need the processors. A
+ * worker pauses at most as long as it has been idle, so jobs cannot pile up. For one thread at a
+ * time.
  */
 final class LowPriority {
 
     /** The share of the processors from which a job yields to other work. */
     private static final double BUSY = 0.6;
 
-    private static final Duration STEP = Duration.ofMillis(200);
+    /** The length of a pause, and the interval between two looks at the load. */
+    static final Duration STEP = Duration.ofMillis(200);
+
     private static final long MAX_CREDIT_NANOS = Duration.ofMinutes(2).toNanos();
 
     /** A job pauses for up to a second, and one more for so many bytes. */
@@ -28,8 +31,6 @@ final class LowPriority {
     private final Predicate<Duration> pause;
     private long creditNanos = MAX_CREDIT_NANOS;
     private long burstNanos = BURST_NANOS;
-    private long jobNanos;
-    private long nextCheckNanos = System.nanoTime();
 
     /**
      * Creates the priority of a worker that has been idle.
@@ -49,25 +50,22 @@ final class LowPriority {
         burstNanos = BURST_NANOS;
     }
 
-    /** Returns what a job on so many bytes calls between its steps. */
+    /** Returns what a job on so many bytes calls after each step; any thread may ask for it. */
     Runnable ofJob(long bytes) {
-        jobNanos = Duration.ofSeconds(1 + bytes / BYTES_PER_SECOND).toNanos();
-        nextCheckNanos = System.nanoTime();
-        return this::yieldToOthers;
-    }
+        return new Runnable() {
+            private long jobNanos = Duration.ofSeconds(1 + bytes / BYTES_PER_SECOND).toNanos();
 
-    private void yieldToOthers() {
-        if (System.nanoTime() - nextCheckNanos < 0) {
-            return;
-        }
-        while (Math.min(creditNanos, jobNanos) > 0
-                && others.getAsDouble() > BUSY
-                && (burstNanos > 0 || hasQueries.getAsBoolean())
-                && !pause.test(STEP)) {
-            burstNanos -= STEP.toNanos();
-            creditNanos -= STEP.toNanos();
-            jobNanos -= STEP.toNanos();
-        }
-        nextCheckNanos = System.nanoTime() + STEP.toNanos();
+            @Override
+            public void run() {
+                while (Math.min(creditNanos, jobNanos) > 0
+                        && others.getAsDouble() > BUSY
+                        && (burstNanos > 0 || hasQueries.getAsBoolean())
+                        && !pause.test(STEP)) {
+                    burstNanos -= STEP.toNanos();
+                    creditNanos -= STEP.toNanos();
+                    jobNanos -= STEP.toNanos();
+                }
+            }
+        };
     }
 }

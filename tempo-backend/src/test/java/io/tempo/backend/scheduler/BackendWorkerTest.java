@@ -8,11 +8,13 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.backend.worker.BackendWorker;
+import io.tempo.backend.worker.WorkerResources;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestSpans;
 
@@ -22,6 +24,7 @@ import java.io.IOException;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +34,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 class BackendWorkerTest {
@@ -47,17 +51,31 @@ class BackendWorkerTest {
     private volatile double othersLoad;
 
     private BackendWorker worker(JobSource jobs, Duration timeToFinish) {
+        return worker(jobs, timeToFinish, 1, _ -> othersLoad());
+    }
+
+    /** With a processor for each job. */
+    private BackendWorker worker(
+            JobSource jobs,
+            Duration timeToFinish,
+            int maxJobs,
+            ToDoubleFunction<Collection<Thread>> load) {
         return new BackendWorker(
                 jobs,
                 "worker",
                 server.rewriter,
                 server.indexer,
-                server.memory,
+                new WorkerResources(
+                        server.memory,
+                        32 << 20,
+                        maxJobs,
+                        maxJobs,
+                        load,
+                        () -> false,
+                        () -> Long.MAX_VALUE),
                 PAUSES,
                 PAUSES,
-                timeToFinish,
-                this::othersLoad,
-                () -> false);
+                timeToFinish);
     }
 
     /** A worker merges small blocks anyway after a second; here it waits until it is closed. */
@@ -157,6 +175,65 @@ class BackendWorkerTest {
                                     .hasSize(1));
         }
         assertThat(world.live()).hasSize(1);
+        assertThat(server.memory.used()).isZero();
+    }
+
+    /** Sixteen full merges of one window; returns the spans. */
+    private List<Long> backlog() throws IOException {
+        for (long block = 0; block < 16 * 4; block++) {
+            world.block(block + 1);
+        }
+        server.turn();
+        return world.spans();
+    }
+
+    /** Lets each merge wait before its output until sixteen have got there. */
+    private CountDownLatch meetBeforeWriting(CountDownLatch release) {
+        CountDownLatch arrived = new CountDownLatch(16);
+        world.objects.failWhen(
+                (operation, key) -> {
+                    if (operation.equals("create") && key.endsWith(BlockStore.DATA)) {
+                        arrived.countDown();
+                        try {
+                            release.await();
+                        } catch (InterruptedException e) {
+                            Thread.currentThread().interrupt();
+                            throw new IOException("interrupted", e);
+                        }
+                    }
+                });
+        return arrived;
+    }
+
+    @Test
+    void mergesOneWindowOfOneTenantOnAllFreeProcessors() throws IOException {
+        List<Long> spans = backlog();
+        CountDownLatch release = new CountDownLatch(1);
+        CountDownLatch arrived = meetBeforeWriting(release);
+        try (BackendWorker worker = worker(new Passing(), Duration.ofMinutes(1), 16, _ -> 0)) {
+            worker.start();
+            Eventually.until("sixteen merges run", () -> arrived.getCount() == 0);
+            assertThat(server.memory.used()).isBetween(1L, 16L * (32 << 20));
+            release.countDown();
+        }
+        assertThat(world.live()).hasSize(16);
+        assertThat(world.spans()).isEqualTo(spans);
+        assertThat(server.memory.used()).isZero();
+    }
+
+    @Test
+    void givesAllItsJobsBackWhenItStops() throws IOException {
+        List<Long> spans = backlog();
+        CountDownLatch arrived = meetBeforeWriting(new CountDownLatch(1));
+        try (BackendWorker worker = worker(new Passing(), Duration.ZERO, 16, _ -> 0)) {
+            worker.start();
+            Eventually.until("sixteen merges run", () -> arrived.getCount() == 0);
+        }
+        world.objects.heal();
+        world.pass(Duration.ofMinutes(1));
+
+        assertThat(server.workAll()).isEqualTo(16);
+        assertThat(world.spans()).isEqualTo(spans);
         assertThat(server.memory.used()).isZero();
     }
 

@@ -252,7 +252,7 @@ class IndexingTest {
         run(HOUR);
 
         assertThat(published().dayFiles().getFirst().blocks()).containsExactly(ids(blocks));
-        assertThat(server.indexer.run(lost, server.scheduler))
+        assertThat(server.indexer.run(lost, server.scheduler, Simulation.INDEX_BYTES))
                 .isEqualTo(new BlockJobResult.Indexed(List.of(), ""));
     }
 
@@ -262,10 +262,12 @@ class IndexingTest {
         List<BlockMeta> blocks = day(3, 2);
         server.turn();
         IndexStore ofWorker = new IndexStore(server.store, 1 << 20);
-        BlockIndexer worker = new BlockIndexer(ofWorker, 16 << 20, new SimpleMeterRegistry());
+        BlockIndexer worker = new BlockIndexer(ofWorker, new SimpleMeterRegistry());
         for (int done = 0; done <= earlierJobs; done++) {
             BlockJob job = server.scheduler.nextIndexJob("worker").orElseThrow();
-            var result = (BlockJobResult.Indexed) worker.run(job, server.scheduler);
+            var result =
+                    (BlockJobResult.Indexed)
+                            worker.run(job, server.scheduler, Simulation.INDEX_BYTES);
             if (done == earlierJobs) {
                 for (IndexEntry file : result.files()) {
                     byte[] bytes = world.objects.get(file.key());
@@ -346,9 +348,10 @@ class IndexingTest {
         BlockMeta affected = day(3, 2).getFirst();
         server.turn();
         BlockJob blocks = server.scheduler.nextIndexJob("a").orElseThrow();
-        server.scheduler.report(blocks.id(), server.indexer.run(blocks, server.scheduler));
+        server.scheduler.report(
+                blocks.id(), server.indexer.run(blocks, server.scheduler, Simulation.INDEX_BYTES));
         BlockJob slow = server.scheduler.nextIndexJob("slow").orElseThrow();
-        BlockJobResult result = server.indexer.run(slow, server.scheduler);
+        BlockJobResult result = server.indexer.run(slow, server.scheduler, Simulation.INDEX_BYTES);
         redact(1);
         for (int minutes = 0; minutes < 70; minutes++) {
             assertThat(server.scheduler.isWanted(slow.id())).isTrue();
@@ -385,7 +388,7 @@ class IndexingTest {
                     }
                 };
         IndexCatalog before = stored();
-        BlockJobResult late = server.indexer.run(repeated, formerScheduler);
+        BlockJobResult late = server.indexer.run(repeated, formerScheduler, Simulation.INDEX_BYTES);
         assertThat(stored().dayFiles()).hasSize(2);
 
         assertThat(server.scheduler.report(repeated.id(), late)).isFalse();

@@ -2,9 +2,12 @@ package io.tempo.backend.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.scheduler.state.Disk;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.testing.Eventually;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -43,5 +46,41 @@ class ManyWorkersTest {
         assertThat(begun).hasValueGreaterThanOrEqualTo(WORKERS);
         assertThat(world.live()).hasSize(WORKERS);
         assertThat(world.spans()).isEqualTo(spans);
+    }
+
+    @Test
+    void mergedBlocksWaitForTheRunningMergesOfTheirWindow() throws IOException {
+        Simulation world = new Simulation();
+        for (int block = 0; block < 12; block++) {
+            world.block(world.clock.instant().minus(Duration.ofDays(2)), 10L * block + 1);
+        }
+        Simulation.Server server = world.new Server("a");
+        server.turn();
+        BlockJob slow = server.scheduler.next("other").orElseThrow();
+        assertThat(server.workAll()).isEqualTo(2);
+
+        world.pass(Duration.ofSeconds(30));
+        server.scheduler.keepLease();
+        assertThat(server.scheduler.next("a")).isEmpty();
+
+        server.scheduler.report(slow.id(), server.rewriter.run(slow));
+        world.pass(Duration.ofSeconds(30));
+        server.scheduler.keepLease();
+        assertThat(server.scheduler.next("a").orElseThrow().inputs()).hasSize(3);
+    }
+
+    @Test
+    void theOutputsOfAllRunningMergesMustFitOnTheDisk() throws IOException {
+        Simulation world = new Simulation();
+        long mergeBytes = 0;
+        for (int block = 0; block < 8; block++) {
+            mergeBytes += world.storedBytes(world.block(10L * block + 1)) / 2;
+        }
+        world.room = new Disk.Room(1L << 40, (2L << 30) + mergeBytes * 5 / 4);
+        Simulation.Server server = world.new Server("a");
+        server.turn();
+
+        assertThat(server.scheduler.next("a")).isPresent();
+        assertThat(server.scheduler.next("a")).isEmpty();
     }
 }

@@ -58,6 +58,8 @@ final class Simulation {
     /** Blocks are merged, and kept for ever. */
     static final CompactionPolicy KEEP = keepFor(Duration.ZERO, "");
 
+    static final long INDEX_BYTES = 32 << 20;
+
     private static final Instant START = Instant.parse("2026-01-02T12:30:00Z");
 
     final MutableClock clock = new MutableClock(START);
@@ -118,10 +120,9 @@ final class Simulation {
                         store, list, TestBlocks.DEFAULT_POLLING, t -> true, clock, metrics);
         final MemoryAccount memory = new MemoryAccount(1L << 30);
         final BlockRewriter rewriter =
-                new BlockRewriter(
-                        store, config.storage().trace().block(), t -> List.of(), memory, metrics);
+                new BlockRewriter(store, config.storage().trace().block(), t -> List.of(), metrics);
         final IndexStore indexes = new IndexStore(store, 4 << 20);
-        final BlockIndexer indexer = new BlockIndexer(indexes, 16 << 20, metrics);
+        final BlockIndexer indexer = new BlockIndexer(indexes, metrics);
         final BackendScheduler scheduler;
 
         Server(String name) {
@@ -177,7 +178,7 @@ final class Simulation {
                     job.isPresent();
                     job = scheduler.nextIndexJob(name)) {
                 jobs.add(job.get());
-                scheduler.report(job.get().id(), indexer.run(job.get(), scheduler));
+                scheduler.report(job.get().id(), indexer.run(job.get(), scheduler, INDEX_BYTES));
             }
             return jobs;
         }

@@ -1,5 +1,7 @@
 package io.tempo.metricsgen.kafka;
 
+import com.google.common.base.Throwables;
+
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -16,6 +18,7 @@ import io.tempo.core.ingest.kafka.SpanLogThread;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+import io.tempo.core.storage.Concurrently;
 import io.tempo.metricsgen.MetricsGenerator;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -27,9 +30,12 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -41,7 +47,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * one partition, so the client and server spans of a request reach the same generator.
  *
  * <p>A partition is read from the group's committed offset. Spans that are too old for metrics are
- * skipped with a seek. Thread-safe.
+ * skipped with a seek. The records of a poll are processed in parallel, by partition. Thread-safe.
  */
 public final class LogReader implements AutoCloseable {
 
@@ -59,7 +65,7 @@ public final class LogReader implements AutoCloseable {
     private final Clock clock;
     private final SpanLogAdmin admin;
     private final SpanLogThread thread;
-    private final SpanLogDecoder decoder;
+    private final UnreadableRecords unreadableRecords;
     private final Counter unreadableBatches;
     private final PartitionLag lag;
     private final CompletableFuture<String> failure = new CompletableFuture<>();
@@ -71,7 +77,7 @@ public final class LogReader implements AutoCloseable {
     private volatile SpanLogReader reader;
     private Instant upkeep = Instant.EPOCH;
 
-    /** The state of an assigned partition, for the thread that polls. */
+    /** The state of an assigned partition, for one thread at a time. */
     private static final class Reading {
         /**
          * Earlier spans are too old for metrics, and so are their retries; empty before the start.
@@ -105,12 +111,9 @@ public final class LogReader implements AutoCloseable {
         this.clock = clock;
         admin = new SpanLogAdmin(settings.kafka(), clients);
         thread = new SpanLogThread("metrics-generator", settings.kafka(), admin, new Work());
-        decoder =
-                new SpanLogDecoder(
-                        new UnreadableRecords(
-                                dropped(registry, "decoding_failed"),
-                                dropped(registry, "invalid_tenant")),
-                        settings.otlp());
+        unreadableRecords =
+                new UnreadableRecords(
+                        dropped(registry, "decoding_failed"), dropped(registry, "invalid_tenant"));
         unreadableBatches = dropped(registry, "unreadable_batch");
         repeatedRecords = RepeatedRecords.counter(registry);
         lag = new PartitionLag(settings.group(), registry);
@@ -230,7 +233,8 @@ public final class LogReader implements AutoCloseable {
         } catch (OffsetOutOfRangeException e) {
             from.beginAnew(e.partitions());
         }
-        partitions.forEach((partition, reading) -> take(from, partition, reading));
+        partitions.forEach((partition, reading) -> lookBack(from, partition, reading));
+        takeAll();
         if (!clock.instant().isBefore(upkeep.plus(UPKEEP_EVERY))) {
             upkeep = clock.instant();
             from.lookForOwners(settings.group());
@@ -265,7 +269,7 @@ public final class LogReader implements AutoCloseable {
         }
     }
 
-    private void take(SpanLogReader from, LogPartition partition, Reading reading) {
+    private void lookBack(SpanLogReader from, LogPartition partition, Reading reading) {
         ConsumerRecord<byte[], byte[]> record = partition.peek();
         if (record != null && reading.repeats.isEmpty() && from.hasLeader(partition)) {
             try {
@@ -276,8 +280,34 @@ public final class LogReader implements AutoCloseable {
                         "Cannot read the earlier records of {} yet", partition.topicPartition(), e);
             }
         }
-        while (record != null && reading.repeats.isPresent()) {
-            if (reading.repeats.get().add(record)) {
+    }
+
+    private void takeAll() throws InterruptedException {
+        List<LogPartition> fetched =
+                partitions.keySet().stream().filter(p -> !p.isEmpty()).toList();
+        try {
+            Concurrently.forEach(
+                    fetched,
+                    Runtime.getRuntime().availableProcessors(),
+                    partition ->
+                            partitions
+                                    .get(partition)
+                                    .repeats
+                                    .ifPresent(repeats -> take(partition, repeats)));
+        } catch (IOException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException(e.getMessage());
+            }
+            Throwables.throwIfUnchecked(e.getCause());
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void take(LogPartition partition, RepeatedRecords repeats) {
+        SpanLogDecoder decoder = new SpanLogDecoder(unreadableRecords, settings.otlp());
+        ConsumerRecord<byte[], byte[]> record = partition.peek();
+        while (record != null) {
+            if (repeats.add(record)) {
                 decoder.decode(record)
                         .filter(decoded -> !decoded.content().skipMetricsGeneration())
                         .ifPresent(

@@ -101,7 +101,7 @@ public record SchedulerSettings(
                         : worker.retentionConcurrency(),
                 worker.maxBytes(),
                 worker.bulkDeleteDelay(),
-                2 * live.maxBlockBytes() * live.completeBlockConcurrency(),
+                2 * live.maxBlockBytes() * live.assuredWriters(),
                 live.completeBlockTimeout().plus(live.blockReclaimGrace()),
                 poll.multipliedBy(POLLS),
                 config.target() == Target.ALL);

@@ -5,6 +5,7 @@ import io.tempo.core.config.schema.Section;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Block {@code live_store}: recent data, until it is in blocks and a while longer.
@@ -12,7 +13,7 @@ import java.util.List;
  * @param ring who this live-store is, and where it answers
  * @param commitInterval between commits of Kafka offsets; zero for one after each batch
  * @param completeBlockTimeout how long a finished block is kept here
- * @param completeBlockConcurrency blocks being finished at a time
+ * @param completeBlockConcurrency blocks being finished at a time; empty to follow processors and memory
  * @param blockReclaimGrace between hiding a block and deleting its files
  * @param shutdownMarkerDir records that a downscale is prepared
  * @param flushCheckPeriod between sweeps for traces and blocks to cut
@@ -32,7 +33,7 @@ public record LiveStoreConfig(
         Duration commitInterval,
         Wal wal,
         Duration completeBlockTimeout,
-        int completeBlockConcurrency,
+        Optional<Long> completeBlockConcurrency,
         Duration blockReclaimGrace,
         Path shutdownMarkerDir,
         Duration flushCheckPeriod,
@@ -47,13 +48,18 @@ public record LiveStoreConfig(
         boolean removeOwnerOnShutdown,
         Duration sessionTimeout) {
 
+    /** The blocks that may be written at a time whatever their sizes: as configured, or two. */
+    public int assuredWriters() {
+        return Math.clamp(completeBlockConcurrency.orElse(2L), 1, Integer.MAX_VALUE);
+    }
+
     static LiveStoreConfig of(Section s) {
         return new LiveStoreConfig(
                 Ring.of(s.section("ring")),
                 s.duration("commit_interval"),
                 Wal.of(s.section("wal")),
                 s.duration("complete_block_timeout"),
-                s.integer("complete_block_concurrency"),
+                Optional.ofNullable((Long) s.get("complete_block_concurrency")),
                 s.duration("block_reclaim_grace"),
                 s.path("shutdown_marker_dir"),
                 s.duration("flush_check_period"),

@@ -54,20 +54,11 @@ public final class MemoryAccount {
         return false;
     }
 
-    /** Takes bytes whatever the limit; a negative number releases them. */
-    void force(long bytes) {
-        used.addAndGet(bytes);
-    }
-
     /**
-     * Replaces the usage of an account that has only one user.
-     *
-     * @return the bytes that it has now: those wanted, or the limit
+     * Takes bytes whatever the limit, for users that keep to it; a negative number releases them.
      */
-    public long set(long wantedBytes) {
-        long bytes = Math.min(wantedBytes, limit());
-        used.set(bytes);
-        return bytes;
+    public void add(long bytes) {
+        used.addAndGet(bytes);
     }
 
     /** Lowers the limit for good, for a user that counts for itself; returns {@code bytes}. */

@@ -134,6 +134,14 @@ public final class MemoryPool {
         return capacity;
     }
 
+    /**
+     * Bytes that optional work may take without crowding out ingest and queries. Negative if it
+     * should give some back.
+     */
+    public long spareBytes() {
+        return heapFull ? -1 : unreserved() - queries.jobBytes() - capacity / 8;
+    }
+
     /** Adapts jobs and caches to the accounts. To be called several times a second. */
     public void rebalance() {
         queries.rebalance();

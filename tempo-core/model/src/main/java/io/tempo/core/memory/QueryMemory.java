@@ -238,11 +238,11 @@ public final class QueryMemory {
         user.query.add(purpose, bytes);
         switch (purpose) {
             case ANSWER -> {
-                answers.force(more);
+                answers.add(more);
                 answersByTenant.merge(user.query.tenant, more, Long::sum);
                 answersByTenant.remove(user.query.tenant, 0L);
             }
-            case RESULT -> results.force(more);
+            case RESULT -> results.add(more);
             case FETCH, SCAN, LOOKUP -> jobBytes.addAndGet(more);
         }
     }

@@ -37,6 +37,7 @@ class DefaultsTest {
                     "backend_scheduler.provider.compaction.max_input_blocks",
                     // 1000; a query has a job for each partition
                     "ingest.kafka.auto_create_topic_default_partitions",
+                    "live_store.complete_block_concurrency", // 2; follows processors and memory
                     "live_store.max_live_traces_bytes", // 250 MB; the heap sets the limit
                     "query_frontend.metrics.max_duration", // 24h; the whole retention may be asked
                     "query_frontend.query_end_cutoff", // 30s; spans are searchable at once

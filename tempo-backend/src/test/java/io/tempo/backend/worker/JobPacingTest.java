@@ -1,0 +1,85 @@
+package io.tempo.backend.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.memory.MemoryAccount;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+
+class JobPacingTest {
+
+    private static final long JOB_BYTES = 100;
+
+    private final MemoryAccount memory = new MemoryAccount(16 * JOB_BYTES);
+    private double load;
+    private long spareBytes = Long.MAX_VALUE;
+    private int pauses;
+    private Runnable afterTenPauses = () -> load = 0;
+
+    private JobPacing pacing(int processors) {
+        return new JobPacing(
+                new WorkerResources(
+                        memory, JOB_BYTES, 16, processors, _ -> load, () -> true, () -> spareBytes),
+                List.of(),
+                _ -> {
+                    if (++pauses == 10) {
+                        afterTenPauses.run();
+                    }
+                    return false;
+                });
+    }
+
+    @Test
+    void aFurtherJobBeginsOnlyOnAFreeProcessor() {
+        assertThat(pacing(2).hasRoomBeside(1)).isTrue();
+        assertThat(pacing(2).hasRoomBeside(2)).isFalse();
+        load = 0.3;
+        assertThat(pacing(2).hasRoomBeside(1)).isFalse();
+        load = 0.5;
+        assertThat(pacing(16).hasRoomBeside(7)).isTrue();
+        assertThat(pacing(16).hasRoomBeside(8)).isFalse();
+    }
+
+    @Test
+    void aFurtherJobBeginsOnlyIfAllJobsCanUseTheirMemory() {
+        memory.add(30);
+        spareBytes = 170;
+        assertThat(pacing(2).hasRoomBeside(1)).isTrue();
+        spareBytes = 169;
+        assertThat(pacing(2).hasRoomBeside(1)).isFalse();
+    }
+
+    @Test
+    void aFurtherJobPausesUntilAProcessorIsFree() {
+        load = 0.4;
+        JobPacing pacing = pacing(2);
+        pacing.begin(0, false).run();
+        assertThat(pauses).isZero();
+        pacing.begin(0, false).run();
+        assertThat(pauses).isEqualTo(10);
+    }
+
+    @Test
+    void aPausedJobGoesOnWhenItIsTheOldest() {
+        load = 0.4;
+        JobPacing pacing = pacing(2);
+        afterTenPauses = pacing.begin(0, false)::close;
+        pacing.begin(0, false).run();
+        assertThat(pauses).isEqualTo(10);
+    }
+
+    @Test
+    void onlyTheNewestJobIsInterruptedWhenMemoryIsShort() {
+        JobPacing pacing = pacing(16);
+        List<JobPacing.Pace> jobs =
+                List.of(pacing.begin(0, false), pacing.begin(0, false), pacing.begin(0, false));
+        spareBytes = -1;
+        jobs.get(0).run();
+        jobs.get(1).run();
+        assertThat(Thread.interrupted()).isFalse();
+        jobs.get(2).run();
+        assertThat(Thread.interrupted()).isTrue();
+    }
+}
