@@ -1,5 +1,6 @@
 package io.tempo.core.names;
 
+import com.google.common.base.Ascii;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
@@ -353,7 +354,10 @@ public final class Statements {
     }
 
     private static boolean is(String keyword, String sql, int from, int to) {
+        // Comparing without regard to case is slow, and the first letter rules out most words.
         return to - from == keyword.length()
+                && (Ascii.toLowerCase(sql.charAt(from)) == keyword.charAt(0)
+                        || sql.charAt(from) > Ascii.MAX)
                 && sql.regionMatches(true, from, keyword, 0, to - from);
     }
 }

@@ -7,6 +7,7 @@ import io.tempo.core.counts.Stratum;
 import io.tempo.core.search.TraceOrder;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -160,6 +161,12 @@ final class RareNames {
         /** For the id of each original value, the id of the value that stands for it. */
         private final int[] replacements;
 
+        /**
+         * For the id of each original value, a hash of its replacement. The hashes of all fields
+         * are independent, so their sum is a hash of the key.
+         */
+        private final long[] hashes;
+
         /** The ids of the original values, those with the most requests first. */
         private final int[] ranked;
 
@@ -175,6 +182,10 @@ final class RareNames {
             }
             replacements = IntStream.range(0, values.size()).toArray();
             ranked = replacements.clone();
+            hashes =
+                    Arrays.stream(replacements)
+                            .mapToLong(id -> TraceOrder.mix(salt + id))
+                            .toArray();
         }
 
         private int intern(T value) {
@@ -202,13 +213,13 @@ final class RareNames {
                 int id = ranked[rank];
                 if (replacements[id] == id) {
                     replacements[id] = intern(common.apply(values.get(id)));
+                    hashes[id] = TraceOrder.mix(salt + replacements[id]);
                 }
             }
         }
 
-        /** The hashes of all fields are independent, so their sum is a hash of the key. */
         long hashOf(int series) {
-            return TraceOrder.mix(salt + replacements[originals[series]]);
+            return hashes[originals[series]];
         }
 
         T valueOf(int series) {
