@@ -36,6 +36,11 @@ public record Count(double value, double estimated) {
         return new Count(value, Math.max(1, estimated));
     }
 
+    /** Returns this count, which is {@link #marked} if {@code isDoubtful}. */
+    public Count markedIf(boolean isDoubtful) {
+        return isDoubtful ? marked() : this;
+    }
+
     /**
      * Returns whether this count is an estimate, which it is if {@link #estimated} is at least 0.5.
      */

@@ -221,7 +221,7 @@ final class ErrorGroup {
                 requests(Outcome.CANCELLED),
                 requests(Outcome.BACKGROUND),
                 isNoise(),
-                isUnsure || tally.requests().isEstimate(),
+                isUnsure,
                 examinedTraces(),
                 trend,
                 counts,

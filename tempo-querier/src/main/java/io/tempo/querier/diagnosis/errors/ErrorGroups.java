@@ -58,14 +58,11 @@ public final class ErrorGroups {
         groups = group();
         Set<String> names = new HashSet<>();
         for (ErrorGroup group : groups) {
-            for (Operation operation : group.operations()) {
-                names.add(operation.service());
-                if (population.isUnsureOf(operation)) {
-                    group.doubt();
-                }
-            }
+            List<Operation> operations = group.operations();
+            operations.forEach(operation -> names.add(operation.service()));
             group.roots().forEach(root -> names.add(root.getKey().service()));
-            if (population.mayLackErrors()
+            // A trace with two of a group's messages counts twice.
+            if (population.marked().requestsWith(group.tally(), operations).isEstimate()
                     || (group.members().size() > 1 && errors.hasSeveralMessages(group.key()))) {
                 group.doubt();
             }
@@ -170,7 +167,7 @@ public final class ErrorGroups {
     }
 
     private ErrorReport report() throws InterruptedException {
-        Count total = errors.requests(_ -> true);
+        Count total = population.marked().requestsWithErrors(_ -> true);
         Map<ErrorGroup, Integer> news =
                 Maps.toMap(
                         groups,
@@ -190,7 +187,7 @@ public final class ErrorGroups {
                 requests(Outcome.CANCELLED),
                 requests(Outcome.BACKGROUND),
                 Math.round(incompleteRequests),
-                total.isEstimate() || (population.mayLackErrors() && !population.isCertain()),
+                total.isEstimate(),
                 new SampleSize(examined, total.rounded(), total.rounded() > examined),
                 population.selection().startSeconds() * 1000,
                 population.plan().stepSeconds() * 1000,

@@ -75,16 +75,11 @@ final class CallEdges {
                             + leftOut);
         }
         Set<Ends> stopped = stopped(edges, nowSeconds);
-        boolean isExact = source.population().isCertain();
-        return edges.entrySet().stream()
-                .map(
-                        edge ->
-                                edge(
-                                        edge.getKey(),
-                                        edge.getValue(),
-                                        stopped.contains(edge.getKey()),
-                                        isExact))
-                .toList();
+        List<Edge> found = new ArrayList<>();
+        for (Map.Entry<Ends, List<CallGroup>> edge : edges.entrySet()) {
+            found.add(edge(edge.getKey(), edge.getValue(), stopped.contains(edge.getKey())));
+        }
+        return found;
     }
 
     /**
@@ -169,7 +164,8 @@ final class CallEdges {
         return Node.id(target.kind(), name.isEmpty() ? "unknown" : name);
     }
 
-    private static Edge edge(Ends ends, List<CallGroup> groups, boolean stopped, boolean isExact) {
+    private Edge edge(Ends ends, List<CallGroup> groups, boolean stopped)
+            throws InterruptedException {
         Predicate<CallGroup> failed = group -> group.outcome() == SpanOutcome.FAILED;
         boolean toService = ends.to().startsWith(Node.serviceId(""));
         List<String> conditions =
@@ -185,7 +181,7 @@ final class CallEdges {
                 stopped,
                 (double) CallGroup.p95(groups) / 1e6,
                 false,
-                !isExact || sum(groups, _ -> true).isEstimate(),
+                source.population().marked().spans(sum(groups, _ -> true)).isEstimate(),
                 conditions.size() == 1
                         ? conditions.getFirst()
                         : "((" + String.join(") || (", conditions) + "))");

@@ -77,7 +77,7 @@ public final class MapBuilder {
                     Node.serviceId(service),
                     requests.get(service).rounded(),
                     failed.get(service).rounded());
-            if (!population.isCertain() || requests.get(service).isEstimate()) {
+            if (population.marked().spans(requests.get(service)).isEstimate()) {
                 estimated.add(Node.serviceId(service));
             }
         }
