@@ -15,6 +15,7 @@ import io.tempo.core.traceql.SpanKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,15 +25,21 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Counts the calls between services and the requests that each service receives, for the service
- * map. Calls are counted with a histogram of their durations. Not thread-safe.
+ * map. Calls are counted with a histogram of their durations. Beyond a memory budget, the rarest
+ * targets of each service are counted together as {@link #OTHER_TARGETS}, successful calls first.
+ * Not thread-safe.
  */
 public final class CallCounts {
+    /** The name under which rare databases or external servers are counted together. */
+    public static final String OTHER_TARGETS = "(others)";
+
     private static final int GROUP_BYTES = 200;
     private static final int KEY_BYTES = 24;
     private static final String UNKNOWN = new CallTarget(CallTarget.Kind.EXTERNAL, "", "").text();
 
     private final Map<Group, Histogram> groups = new HashMap<>();
     private final List<Long> sharedIdTraces = new ArrayList<>();
+    private long maxBytes;
 
     /**
      * The key under which spans are counted together.
@@ -52,6 +59,11 @@ public final class CallCounts {
         public boolean isRequest() {
             return call.target().isEmpty();
         }
+    }
+
+    /** Creates empty counts that take about {@code maxBytes} of heap at most. */
+    public CallCounts(long maxBytes) {
+        this.maxBytes = maxBytes;
     }
 
     /** Returns the histogram of span durations for each {@link Group} of calls or requests. */
@@ -77,6 +89,42 @@ public final class CallCounts {
                                                             weight * group.weight))
                                             ::add));
         }
+        foldIfFull();
+    }
+
+    /** Folds the least important groups if the budget is used up. It invalidates all counters. */
+    void foldIfFull() {
+        if (memoryBytes() <= maxBytes) {
+            return;
+        }
+        List<Map.Entry<Group, Histogram>> ranked = new ArrayList<>();
+        groups.forEach((group, durations) -> ranked.add(Map.entry(group, durations)));
+        ranked.sort(
+                Comparator.comparing(
+                                (Map.Entry<Group, Histogram> one) ->
+                                        one.getKey().call.outcome() != SpanOutcome.FAILED)
+                        .thenComparingLong(one -> -one.getValue().total()));
+        long bytes = 0;
+        for (Map.Entry<Group, Histogram> one : ranked) {
+            bytes += GROUP_BYTES + one.getValue().memoryBytes();
+            // A negative count must stay with the calls that it cancels.
+            if (bytes > maxBytes / 2 && one.getKey().weight > 0 && !one.getKey().isRequest()) {
+                groups.remove(one.getKey()).forEach(histogramOf(folded(one.getKey()))::add);
+            }
+        }
+        // Pairs of services are never folded. If they fill the budget, do not sort them every time.
+        maxBytes = Math.max(maxBytes, memoryBytes() * 5 / 4);
+    }
+
+    private static Group folded(Group group) {
+        CallTarget.Kind kind = CallTarget.parse(group.call.target()).kind();
+        String target =
+                new CallTarget(kind, kind == CallTarget.Kind.SERVICE ? "" : OTHER_TARGETS, "")
+                        .text();
+        return new Group(
+                group.service,
+                new SpanType.Call(group.call.parentService(), target, group.call.outcome()),
+                group.weight);
     }
 
     /**
@@ -84,6 +132,7 @@ public final class CallCounts {
      * make up for traces that are not read.
      */
     Counter counter(TraceRows rows, double weight) {
+        foldIfFull();
         return new Counter(rows, weight);
     }
 
@@ -293,7 +342,7 @@ public final class CallCounts {
      * @throws IOException if it is invalid
      */
     public static CallCounts of(RowsMessages.Calls message) throws IOException {
-        CallCounts counts = new CallCounts();
+        CallCounts counts = new CallCounts(RowsResult.MAX_COUNT_BYTES);
         counts.sharedIdTraces.addAll(message.getSharedIdTracesList());
         SpanOutcome[] outcomes = SpanOutcome.values();
         for (RowsMessages.Calls.Group one : message.getGroupsList()) {

@@ -15,7 +15,10 @@ public record CountCalls(CountSpans ofSources) implements JoinQuery<CountCalls.R
 
     @Override
     public Reducer<Result> begin() {
-        Result sums = new Result(new CountTable(ofSources.plan()), new CallCounts());
+        Result sums =
+                new Result(
+                        new CountTable(ofSources.plan()),
+                        new CallCounts(RowsResult.MAX_COUNT_BYTES));
         return new FragmentReducer<>() {
             @Override
             public long add(int source, long salt, RowsResult rows) {

@@ -22,7 +22,7 @@ public record CountSplitTraces(
         return new FragmentReducer<>() {
             @Override
             TraceCounts finish(FragmentJoin join) {
-                TraceCounts counts = new TraceCounts(plan);
+                TraceCounts counts = new TraceCounts(plan, RowsResult.MAX_COUNT_BYTES);
                 TraceCounts.JoinedCounter counter = counts.counter(choice, withErrorDetails);
                 for (int trace = 0; trace < join.size(); trace++) {
                     if (choice.selects(join.key(trace)) && skipped.find(join.key(trace)) < 0) {

@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.count;
 
 import com.google.common.collect.Maps;
+import com.google.common.collect.Multimaps;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
@@ -14,7 +15,9 @@ import io.tempo.core.index.tracerows.ErrorRow;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.tempopb.TraceCause;
 
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -23,18 +26,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
  * Counts the errors of a set of traces by {@link ErrorKey}, and the traces with errors by their
- * outcome. Not thread-safe.
+ * outcome.
+ *
+ * <p>The counts keep within a memory budget. Beyond it, all but the most harmful errors first lose
+ * their rare messages and root operations. If that is not enough, the least harmful are
+ * <em>folded</em>: counted together without their message, or without their operation. Totals stay
+ * exact, and so does the count of each error that {@link #isFolded} does not name. Not thread-safe.
  */
 public final class ErrorCounts {
-    /**
-     * Limits the number of distinct errors, and so the memory. Beyond this number, new errors are
-     * counted without their message, and beyond twice as many also without their operation.
-     */
-    private static final int MAX_KEYS = 4_000;
+    /** The fewest errors that are folded into a new entry for their operation or service. */
+    private static final int LEAST_FOLDED = 4;
+
+    /** When errors are folded, a request that one has failed counts as this many other requests. */
+    private static final int FAILURE_WEIGHT = 100;
+
+    private static final ErrorKey ALL_OTHERS = othersOf("");
 
     private static final int KEY_BYTES = 300;
 
@@ -61,8 +72,10 @@ public final class ErrorCounts {
     /** The error keys, without their message, that occur with several messages within one trace. */
     private final Set<ErrorKey> repeated = new HashSet<>();
 
+    private final long maxBytes;
+    private FoldedErrors folded = new FoldedErrors();
+    private long tallyBytes;
     private long traces;
-    private boolean isCut;
 
     /**
      * The key under which errors are counted together.
@@ -71,6 +84,11 @@ public final class ErrorCounts {
      *     really have begun in a span that has not arrived yet
      */
     public record Key(ErrorKey error, boolean lacksCallee) {}
+
+    /** Creates empty counts that take about {@code maxBytes} of heap at most. */
+    ErrorCounts(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
 
     /**
      * Counts the errors of a trace that lie in the plan's time range. The trace counts once for
@@ -94,13 +112,14 @@ public final class ErrorCounts {
                 continue;
             }
             if (seen != null && !seen.add(key.withOtherMessages())) {
-                repeated.add(key.withOtherMessages());
+                addRepeated(key.withOtherMessages());
             }
             first = first == null ? error : first;
             boolean lacksCallee = error.has(Verdict.Trait.LACKS_CALLEE);
             allLackCallees &= lacksCallee;
             double weight = stored * error.adjustedCount();
             ErrorTally tally = tally(new Key(key, lacksCallee), error.type().fields());
+            tallyBytes -= tally.memoryBytes();
             tally.add(
                     trace,
                     error,
@@ -113,6 +132,8 @@ public final class ErrorCounts {
                     addTo(passedOn, call, weight);
                 }
             }
+            tallyBytes += tally.memoryBytes();
+            shrinkIfFull();
         }
         if (first != null) {
             double weight = stored * first.adjustedCount();
@@ -125,31 +146,102 @@ public final class ErrorCounts {
         }
     }
 
-    private static void addTo(Map<ErrorKey, Double> sums, ErrorKey key, double weight) {
-        if (sums.size() < 2 * MAX_KEYS || sums.containsKey(key)) {
+    private void addTo(Map<ErrorKey, Double> sums, ErrorKey key, double weight) {
+        if (hasRoom(sums.keySet(), key)) {
             sums.merge(key, weight, Double::sum);
         }
     }
 
+    private void addRepeated(ErrorKey key) {
+        if (hasRoom(repeated, key)) {
+            repeated.add(key);
+        }
+    }
+
+    /** Each set of keys gets a tenth of the budget. An error that does not fit counts as folded. */
+    private boolean hasRoom(Set<ErrorKey> keys, ErrorKey key) {
+        if ((long) KEY_BYTES * keys.size() < maxBytes / 10 || keys.contains(key)) {
+            return true;
+        }
+        folded.add(key);
+        return false;
+    }
+
     private ErrorTally tally(Key key, TraceCause fields) {
-        ErrorTally known = tallies.get(key);
-        if (known != null) {
-            return known;
+        ErrorTally tally = tallies.get(key);
+        if (tally == null) {
+            tally = new ErrorTally(fields);
+            tallies.put(key, tally);
+            tallyBytes += tally.memoryBytes();
         }
-        ErrorKey error = key.error;
-        if (tallies.size() >= MAX_KEYS && !error.message().isEmpty()) {
-            error = error.withOtherMessages();
+        return tally;
+    }
+
+    private void add(Key key, ErrorTally more, Expansion expansion) {
+        ErrorTally tally = tally(key, more.fields());
+        tallyBytes -= tally.memoryBytes();
+        tally.add(more, expansion);
+        tallyBytes += tally.memoryBytes();
+    }
+
+    /** Frees about a quarter of the budget if it is used up, so that this is rarely needed. */
+    private void shrinkIfFull() {
+        for (long kept = maxBytes * 3 / 4; kept > 0 && memoryBytes() > maxBytes; kept /= 2) {
+            shrinkTo(kept - (memoryBytes() - tallyBytes));
         }
-        if (tallies.size() >= 2 * MAX_KEYS
-                && !tallies.containsKey(new Key(error, key.lacksCallee))) {
-            String service = tallies.size() < 3 * MAX_KEYS ? error.service() : "";
-            error =
-                    new ErrorKey(
-                            service, Stratum.OTHER_OPERATIONS, "", "", "", ErrorKey.OTHER_MESSAGES);
+    }
+
+    private void shrinkTo(long keptBytes) {
+        record Ranked(Key key, ErrorTally tally, double harm, int hash) {}
+        List<Ranked> ranked = new ArrayList<>(tallies.size());
+        tallies.forEach(
+                (key, tally) -> {
+                    double harm =
+                            tally.requests().value()
+                                    + FAILURE_WEIGHT * tally.requests(Outcome.FAILED).value();
+                    // Breaking ties by a hash makes all jobs keep the same errors.
+                    ranked.add(new Ranked(key, tally, harm, ListMatchingTraces.hashOf(key.error)));
+                });
+        ranked.sort(
+                Comparator.comparingDouble(Ranked::harm).reversed().thenComparingInt(Ranked::hash));
+        Map<Key, ErrorTally> rest = new HashMap<>();
+        tallyBytes = 0;
+        for (Ranked one : ranked) {
+            if (tallyBytes > keptBytes / 3) {
+                one.tally.trim();
+            }
+            if (tallyBytes < keptBytes) {
+                tallyBytes += one.tally.memoryBytes();
+            } else {
+                rest.put(one.key, tallies.remove(one.key));
+                folded.add(one.key.error);
+                folded.add(one.key.error.withOtherMessages());
+            }
         }
-        isCut |= !error.equals(key.error);
-        return tallies.computeIfAbsent(
-                new Key(error, key.lacksCallee), _ -> new ErrorTally(fields));
+        fold(rest, ErrorKey::withOtherMessages, LEAST_FOLDED);
+        fold(rest, error -> othersOf(error.service()), LEAST_FOLDED);
+        fold(rest, _ -> ALL_OTHERS, 1);
+    }
+
+    /** Moves errors from {@code rest} to a coarser key, if it exists or has enough of them. */
+    private void fold(Map<Key, ErrorTally> rest, UnaryOperator<ErrorKey> coarser, int least) {
+        Multimaps.index(List.copyOf(rest.keySet()), key -> new Key(coarser.apply(key.error), false))
+                .asMap()
+                .forEach(
+                        (target, keys) -> {
+                            if (keys.size() >= least || tallies.containsKey(target)) {
+                                folded.add(target.error);
+                                keys.forEach(key -> add(target, rest.remove(key), Expansion.NONE));
+                                ErrorTally sum = tallies.get(target);
+                                tallyBytes -= sum.memoryBytes();
+                                sum.trim();
+                                tallyBytes += sum.memoryBytes();
+                            }
+                        });
+    }
+
+    private static ErrorKey othersOf(String service) {
+        return new ErrorKey(service, Stratum.OTHER_OPERATIONS, "", "", "", ErrorKey.OTHER_MESSAGES);
     }
 
     /** Adds the errors of other traces. */
@@ -160,14 +252,18 @@ public final class ErrorCounts {
     /** Adds the scaled errors of a sampled block. */
     public void add(ErrorCounts other, Expansion expansion) {
         double weight = expansion.weight();
-        other.tallies.forEach((key, more) -> tally(key, more.fields()).add(more, expansion));
+        other.tallies.forEach(
+                (key, more) -> {
+                    add(key, more, expansion);
+                    shrinkIfFull();
+                });
         other.totals.forEach(
                 (outcome, count) -> totals.merge(outcome, count.times(weight), Count::plus));
         other.passedOn.forEach((key, count) -> addTo(passedOn, key, weight * count));
         other.withoutCallees.forEach((key, count) -> addTo(withoutCallees, key, weight * count));
-        repeated.addAll(other.repeated);
+        other.repeated.forEach(this::addRepeated);
         traces += other.traces;
-        isCut |= other.isCut;
+        folded.add(other.folded);
     }
 
     /**
@@ -183,8 +279,10 @@ public final class ErrorCounts {
                     ErrorTally own = tallies.get(key);
                     if (own != null
                             && own.requests().isEstimate()
-                            && sampled.traces() >= ENOUGH_SAMPLED) {
+                            && sampled.traces() >= ENOUGH_SAMPLED
+                            && !sample.isFolded(key.error)) {
                         tallies.put(key, sampled);
+                        tallyBytes += sampled.memoryBytes() - own.memoryBytes();
                     }
                 });
         if (requests(_ -> true).isEstimate() && sample.traces >= ENOUGH_SAMPLED) {
@@ -283,17 +381,23 @@ public final class ErrorCounts {
         return totals.values().stream().mapToDouble(Count::value).sum() > (double) traces + 0.5;
     }
 
-    /**
-     * Returns whether there were more than 4,000 distinct errors, so that some were counted
-     * together.
-     */
+    /** Returns whether the errors exceeded the memory budget, so that some were folded. */
     public boolean isCut() {
-        return isCut;
+        return !folded.isEmpty();
+    }
+
+    /**
+     * Returns whether the tally of a key may be wrong because of folding: it lacks occurrences, or
+     * has those of other errors.
+     */
+    public boolean isFolded(ErrorKey key) {
+        return folded.mayHave(key);
     }
 
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
-        return tallies.values().stream().mapToLong(ErrorTally::memoryBytes).sum()
+        return tallyBytes
+                + folded.memoryBytes()
                 + (long) KEY_BYTES * (passedOn.size() + withoutCallees.size() + repeated.size());
     }
 
@@ -303,7 +407,8 @@ public final class ErrorCounts {
                 RowsMessages.Errors.newBuilder()
                         .addAllTotals(Count.toMessages(totals))
                         .setTraces(traces)
-                        .setIsCut(isCut);
+                        .setIsCut(isCut())
+                        .setFolded(folded.toBytes());
         tallies.forEach(
                 (key, tally) ->
                         message.addTalliesBuilder()
@@ -335,7 +440,7 @@ public final class ErrorCounts {
 
     /** Returns the counts of a message. */
     public static ErrorCounts of(RowsMessages.Errors message) {
-        ErrorCounts counts = new ErrorCounts();
+        ErrorCounts counts = new ErrorCounts(RowsResult.MAX_COUNT_BYTES);
         for (RowsMessages.Errors.Entry entry : message.getTalliesList()) {
             counts.tallies.put(
                     new Key(keyOf(entry.getKey()), entry.getLacksCallee()),
@@ -348,7 +453,9 @@ public final class ErrorCounts {
                 .forEach(one -> counts.withoutCallees.put(keyOf(one.getKey()), one.getWeight()));
         message.getWithSeveralMessagesList().forEach(key -> counts.repeated.add(keyOf(key)));
         counts.traces = message.getTraces();
-        counts.isCut = message.getIsCut();
+        counts.folded = FoldedErrors.of(message.getIsCut(), message.getFolded());
+        counts.tallyBytes =
+                counts.tallies.values().stream().mapToLong(ErrorTally::memoryBytes).sum();
         return counts;
     }
 

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -31,8 +30,16 @@ public final class ErrorTally {
      */
     private static final int MAX_ROOT_EXAMPLES = 3;
 
-    private static final int FIXED_BYTES = 2500;
-    private static final int STEP_BYTES = 80;
+    /** The size of a tally without examples and values, apart from its texts. */
+    private static final int FIXED_BYTES = 1400;
+
+    private static final int EXAMPLE_BYTES = 130;
+
+    /** The values of each field that {@link #trim} leaves, which is more than a report shows. */
+    private static final int TRIMMED_VALUES = 8;
+
+    /** {@link #completeBefore} is asked about the last 30 seconds, so older steps are merged. */
+    private static final int RECENT_STEPS = 16;
 
     /**
      * The resolution of {@link #completeBefore}. Finer steps would not help: SDKs export every five
@@ -63,19 +70,14 @@ public final class ErrorTally {
     private final Map<Outcome, Count> outcomes = new EnumMap<>(Outcome.class);
     private final Map<Field, ValueCounts> values = new EnumMap<>(Field.class);
 
-    /**
-     * For each time step, two sums for this error: the estimated number of real requests, which
-     * includes those that an SDK or a collector dropped by sampling, and the number of stored
-     * traces.
-     */
-    private final Map<Integer, double[]> steps = new HashMap<>();
+    private StepSums steps = new StepSums();
 
     /**
      * Counts, over time, the occurrences in which the error is a failed call whose callee has no
      * span, although no other span seems to be missing. Old ones show that the callee's span is not
      * merely late. The key is the call's end time, in steps of {@link #RECENT_STEP_SECONDS}.
      */
-    private final Map<Integer, double[]> complete = new HashMap<>();
+    private final StepSums complete = new StepSums();
 
     private final List<Example> examples = new ArrayList<>();
     private long traces;
@@ -105,9 +107,9 @@ public final class ErrorTally {
     void add(CountedTrace trace, ErrorRow error, double stored, boolean isExact, int step) {
         double weight = stored * error.adjustedCount();
         outcomes.merge(effectOf(error, trace.outcome()), Count.of(weight, isExact), Count::plus);
-        addTo(steps, step, weight, stored);
+        steps.add(step, weight, stored);
         if (error.has(Verdict.Trait.LACKS_CALLEE) && trace.isComplete()) {
-            addTo(complete, (int) (error.endMillis() / 1000 / RECENT_STEP_SECONDS), weight, stored);
+            addComplete((int) (error.endMillis() / 1000 / RECENT_STEP_SECONDS), weight, stored);
         }
         traces++;
         firstEndMillis = Math.min(firstEndMillis, error.endMillis());
@@ -152,10 +154,14 @@ public final class ErrorTally {
         return error.has(Verdict.Trait.UNCERTAIN) ? Outcome.UNDECIDED : Outcome.HANDLED;
     }
 
-    private static void addTo(Map<Integer, double[]> sums, int step, double weight, double stored) {
-        double[] both = sums.computeIfAbsent(step, _ -> new double[2]);
-        both[0] += weight;
-        both[1] += stored;
+    private void addComplete(int step, double requests, double stored) {
+        complete.add(step, requests, stored);
+        complete.keepNewest(RECENT_STEPS);
+    }
+
+    /** Drops all but the most frequent values of each field. The counts of requests stay. */
+    void trim() {
+        values.values().forEach(field -> field.keep(TRIMMED_VALUES));
     }
 
     /**
@@ -200,12 +206,12 @@ public final class ErrorTally {
                 (outcome, count) -> outcomes.merge(outcome, count.times(weight), Count::plus));
         other.values.forEach((field, more) -> values.get(field).add(more, weight));
         other.steps.forEach(
-                (sampled, both) ->
+                (sampled, requests, stored) ->
                         expansion.expand(
                                 sampled,
-                                (step, own) -> addTo(steps, step, own * both[0], own * both[1])));
+                                (step, own) -> steps.add(step, own * requests, own * stored)));
         other.complete.forEach(
-                (step, both) -> addTo(complete, step, weight * both[0], weight * both[1]));
+                (step, requests, stored) -> addComplete(step, weight * requests, weight * stored));
         other.examples.forEach(this::add);
         traces += other.traces;
         firstEndMillis = Math.min(firstEndMillis, other.firstEndMillis);
@@ -217,17 +223,20 @@ public final class ErrorTally {
         outcomes.replaceAll((_, count) -> count.times(factor));
         values.values().forEach(field -> field.scale(factor));
         double each = factor / (double) inAll.count();
-        double requests = each * steps.values().stream().mapToDouble(both -> both[0]).sum();
-        double stored = each * steps.values().stream().mapToDouble(both -> both[1]).sum();
-        steps.clear();
+        double[] sums = new double[2];
+        steps.forEach(
+                (_, requests, stored) -> {
+                    sums[0] += each * requests;
+                    sums[1] += each * stored;
+                });
+        steps = new StepSums();
         inAll.cells()
                 .forEach(
                         (step, _, count) ->
-                                addTo(
-                                        steps,
+                                steps.add(
                                         (int) step,
-                                        requests * (double) count,
-                                        stored * (double) count));
+                                        sums[0] * (double) count,
+                                        sums[1] * (double) count));
         firstEndMillis = Math.min(firstEndMillis, 1000 * inAll.firstSecond() + 999);
         lastEndMillis = Math.max(lastEndMillis, 1000 * inAll.lastSecond());
     }
@@ -261,7 +270,9 @@ public final class ErrorTally {
      * Returns the requests with this error in each time step, as an array of {@code count} steps.
      */
     public double[] requestsBySteps(int count) {
-        return bySteps(count, 0);
+        double[] counts = new double[count];
+        steps.forEach((step, requests, _) -> counts[step] = requests);
+        return counts;
     }
 
     /**
@@ -269,12 +280,8 @@ public final class ErrorTally {
      * #requestsBySteps}, it does not scale up for sampling before storage.
      */
     public double[] storedBySteps(int count) {
-        return bySteps(count, 1);
-    }
-
-    private double[] bySteps(int count, int figure) {
         double[] counts = new double[count];
-        steps.forEach((step, both) -> counts[step] = both[figure]);
+        steps.forEach((step, _, stored) -> counts[step] = stored);
         return counts;
     }
 
@@ -283,10 +290,11 @@ public final class ErrorTally {
      * their callee, although their traces seem complete.
      */
     public double completeBefore(long second) {
-        return complete.entrySet().stream()
-                .filter(step -> (long) step.getKey() * RECENT_STEP_SECONDS < second)
-                .mapToDouble(step -> step.getValue()[0])
-                .sum();
+        double[] sum = {0};
+        complete.forEach(
+                (step, requests, _) ->
+                        sum[0] += (long) step * RECENT_STEP_SECONDS < second ? requests : 0);
+        return sum[0];
     }
 
     /**
@@ -308,7 +316,14 @@ public final class ErrorTally {
     }
 
     long memoryBytes() {
-        long bytes = FIXED_BYTES + (long) STEP_BYTES * (steps.size() + complete.size());
+        long bytes =
+                FIXED_BYTES
+                        + 2L * fields.getSerializedSize()
+                        + steps.memoryBytes()
+                        + complete.memoryBytes();
+        for (Example example : examples) {
+            bytes += EXAMPLE_BYTES + example.message.length();
+        }
         for (ValueCounts field : values.values()) {
             bytes += field.memoryBytes();
         }
@@ -338,16 +353,17 @@ public final class ErrorTally {
         return message.build();
     }
 
-    private static List<RowsMessages.Tally.Step> toMessages(Map<Integer, double[]> sums) {
-        return sums.entrySet().stream()
-                .map(
-                        step ->
+    private static List<RowsMessages.Tally.Step> toMessages(StepSums sums) {
+        List<RowsMessages.Tally.Step> messages = new ArrayList<>();
+        sums.forEach(
+                (step, requests, stored) ->
+                        messages.add(
                                 RowsMessages.Tally.Step.newBuilder()
-                                        .setStep(step.getKey())
-                                        .setRequests(step.getValue()[0])
-                                        .setStored(step.getValue()[1])
-                                        .build())
-                .toList();
+                                        .setStep(step)
+                                        .setRequests(requests)
+                                        .setStored(stored)
+                                        .build()));
+        return messages;
     }
 
     static ErrorTally of(RowsMessages.Tally message) {
@@ -358,10 +374,10 @@ public final class ErrorTally {
             tally.values.put(fields[field], ValueCounts.of(message.getValues(field)));
         }
         for (RowsMessages.Tally.Step step : message.getStepsList()) {
-            addTo(tally.steps, step.getStep(), step.getRequests(), step.getStored());
+            tally.steps.add(step.getStep(), step.getRequests(), step.getStored());
         }
         for (RowsMessages.Tally.Step step : message.getCompleteList()) {
-            addTo(tally.complete, step.getStep(), step.getRequests(), step.getStored());
+            tally.addComplete(step.getStep(), step.getRequests(), step.getStored());
         }
         for (RowsMessages.Tally.Example example : message.getExamplesList()) {
             tally.add(

@@ -28,6 +28,9 @@ public record RowsResult(
         PackedColumns list) {
     static final int LIST_COLUMNS = 6;
 
+    /** The memory budget for the errors that a job counts, and that for its calls. */
+    static final long MAX_COUNT_BYTES = 16 << 20;
+
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return countTable.memoryBytes()
@@ -42,8 +45,8 @@ public record RowsResult(
 
     /** Collects the result of a job while it reads its row groups. Not thread-safe. */
     public static final class Builder {
-        final ErrorCounts errors = new ErrorCounts();
-        final CallCounts calls = new CallCounts();
+        final ErrorCounts errors = new ErrorCounts(MAX_COUNT_BYTES);
+        final CallCounts calls = new CallCounts(MAX_COUNT_BYTES);
         final StratumSizes strata = new StratumSizes();
         final TraceRows.Builder fragments = new TraceRows.Builder();
         final SpanRows.Builder spans = new SpanRows.Builder();
@@ -83,6 +86,7 @@ public record RowsResult(
 
         /** Returns the result. Nothing may be added to this builder afterwards. */
         public RowsResult build() {
+            calls.foldIfFull();
             return new RowsResult(
                     countTable,
                     errors,

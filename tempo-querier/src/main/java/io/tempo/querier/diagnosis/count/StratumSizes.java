@@ -6,6 +6,7 @@ import io.tempo.core.index.tracerows.HashIndex;
 import io.tempo.core.index.tracerows.SpanType;
 import io.tempo.core.jobs.RowsMessages;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +19,13 @@ import java.util.Map;
  * thread-safe.
  */
 public final class StratumSizes {
-    private final HashIndex strata = new HashIndex(16);
+    /**
+     * With twice this many strata, only this many of the largest are kept. The others are sampled
+     * together anyway, at the default {@link SamplingRates}.
+     */
+    private static final int KEPT = 10_000;
+
+    private HashIndex strata = new HashIndex(16);
     private double[] traces = new double[16];
     private double spans;
 
@@ -56,6 +63,23 @@ public final class StratumSizes {
         int number = strata.add(stratum);
         traces = number < traces.length ? traces : Arrays.copyOf(traces, 2 * number);
         traces[number] += more;
+        if (strata.size() > 2 * KEPT) {
+            foldSmallest();
+        }
+    }
+
+    private void foldSmallest() {
+        List<Map.Entry<Long, Double>> sizes = new ArrayList<>(byStratum().entrySet());
+        sizes.sort(Map.Entry.<Long, Double>comparingByValue().reversed());
+        strata = new HashIndex(2 * KEPT);
+        Arrays.fill(traces, 0);
+        for (Map.Entry<Long, Double> one : sizes) {
+            long others =
+                    hasErrors(one.getKey())
+                            ? SamplingRates.OTHER_ERRORS
+                            : SamplingRates.OTHER_ROOTS;
+            add(strata.size() < KEPT ? one.getKey() : others, one.getValue());
+        }
     }
 
     /** Adds the counts of other traces. */

@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis.count;
 import io.tempo.core.counts.CountPlan;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.counts.Expansion;
+import io.tempo.core.counts.Stratum;
 import io.tempo.core.index.tracerows.SpanType;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.traceql.SpanKind;
@@ -17,20 +18,27 @@ import java.util.Set;
  */
 public final class TraceCounts implements JoinResult {
 
+    private static final int MAX_UNSURE = 2_000;
+
     private final CountTable countTable;
-    private final ErrorCounts errors = new ErrorCounts();
+    private final ErrorCounts errors;
     private final StratumSizes strata = new StratumSizes();
     private final Set<Unsure> unsure = new HashSet<>();
     private boolean hasConsumersWithoutRoot;
 
-    private record Unsure(String service, String operation) {}
-
-    public TraceCounts(CountPlan plan) {
-        this(new CountTable(plan));
+    private record Unsure(String service, String operation) {
+        /** Stands for all operations once there are more than {@link #MAX_UNSURE}. */
+        static final Unsure ALL = new Unsure("", Stratum.OTHER_OPERATIONS);
     }
 
-    private TraceCounts(CountTable countTable) {
+    /** Creates empty counts whose errors take about {@code maxErrorBytes} of heap at most. */
+    public TraceCounts(CountPlan plan, long maxErrorBytes) {
+        this(new CountTable(plan), new ErrorCounts(maxErrorBytes));
+    }
+
+    private TraceCounts(CountTable countTable, ErrorCounts errors) {
         this.countTable = countTable;
+        this.errors = errors;
     }
 
     public CountTable countTable() {
@@ -50,7 +58,12 @@ public final class TraceCounts implements JoinResult {
      * are stored in several blocks and their spans were not read.
      */
     public boolean isUnsureOf(String service, String operation) {
-        return unsure.contains(new Unsure(service, operation));
+        return unsure.contains(new Unsure(service, operation)) || unsure.contains(Unsure.ALL);
+    }
+
+    private void add(Unsure operation) {
+        unsure.add(
+                unsure.size() < MAX_UNSURE || unsure.contains(operation) ? operation : Unsure.ALL);
     }
 
     /**
@@ -65,6 +78,13 @@ public final class TraceCounts implements JoinResult {
     public void add(RowsResult ofWholeTraces) {
         countTable.add(ofWholeTraces.countTable());
         errors.add(ofWholeTraces.errors());
+        strata.add(ofWholeTraces.strata());
+    }
+
+    /** Adds the scaled result of a {@link CountTraces} job on a sampled block. */
+    public void add(RowsResult ofWholeTraces, Expansion expansion) {
+        countTable.add(ofWholeTraces.countTable(), expansion);
+        errors.add(ofWholeTraces.errors(), expansion);
         strata.add(ofWholeTraces.strata());
     }
 
@@ -85,7 +105,7 @@ public final class TraceCounts implements JoinResult {
     /** The strata are never scaled: traces are drawn from the sampled blocks by their sizes. */
     private void addUnscaled(TraceCounts other) {
         strata.add(other.strata);
-        unsure.addAll(other.unsure);
+        other.unsure.forEach(this::add);
         hasConsumersWithoutRoot |= other.hasConsumersWithoutRoot;
     }
 
@@ -112,7 +132,7 @@ public final class TraceCounts implements JoinResult {
                 trace.errorsOfFragments()
                         .forEach(
                                 error ->
-                                        unsure.add(
+                                        TraceCounts.this.add(
                                                 new Unsure(
                                                         error.span().service(),
                                                         error.span().operation())));
@@ -146,8 +166,10 @@ public final class TraceCounts implements JoinResult {
     }
 
     static TraceCounts of(RowsMessages.CountSplitTracesResult message) throws IOException {
-        TraceCounts counts = new TraceCounts(RowsResultCodec.counts(message.getCounts()));
-        counts.errors.add(ErrorCounts.of(message.getErrors()));
+        TraceCounts counts =
+                new TraceCounts(
+                        RowsResultCodec.counts(message.getCounts()),
+                        ErrorCounts.of(message.getErrors()));
         counts.strata.add(StratumSizes.of(message.getStrata()));
         message.getUnsureList()
                 .forEach(

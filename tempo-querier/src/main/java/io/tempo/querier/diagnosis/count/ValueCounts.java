@@ -30,7 +30,7 @@ public final class ValueCounts {
                             Map.Entry::getKey,
                             Comparators.lexicographical(Comparator.<String>naturalOrder()));
 
-    private final Map<List<String>, Double> counts = new HashMap<>();
+    private Map<List<String>, Double> counts = new HashMap<>(2);
     private boolean isComplete = true;
     private long textBytes;
 
@@ -41,10 +41,17 @@ public final class ValueCounts {
             textBytes += length(value);
         }
         if (counts.size() > 2 * KEPT) {
-            for (Map.Entry<List<String>, Double> rare : mostFirst().subList(KEPT, counts.size())) {
-                counts.remove(rare.getKey());
-                textBytes -= length(rare.getKey());
-            }
+            keep(KEPT);
+        }
+    }
+
+    /** Drops all but the {@code count} most frequent values. */
+    void keep(int count) {
+        if (counts.size() > count) {
+            List<Map.Entry<List<String>, Double>> kept = mostFirst().subList(0, count);
+            counts = HashMap.newHashMap(count);
+            textBytes = 0;
+            kept.forEach(value -> add(value.getKey(), value.getValue()));
             isComplete = false;
         }
     }

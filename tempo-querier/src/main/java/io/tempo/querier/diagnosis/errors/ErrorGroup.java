@@ -92,6 +92,11 @@ final class ErrorGroup {
         isUnsure = true;
     }
 
+    /** Returns whether this group collects the rare errors of many operations. */
+    boolean isFolded() {
+        return key.operation().equals(Stratum.OTHER_OPERATIONS);
+    }
+
     private boolean lacksRoute() {
         return key.equals(ErrorKey.WITHOUT_ROUTE);
     }
@@ -152,7 +157,7 @@ final class ErrorGroup {
                             MAX_WITHOUT_ROUTE);
             return "{ " + SpanOutcome.REFUSED.condition() + " && kind = server && (" + any + ") }";
         }
-        if (key.operation().equals(Stratum.OTHER_OPERATIONS)) {
+        if (isFolded()) {
             String service =
                     key.service().isEmpty() ? "" : " && " + Services.condition(key.service());
             return "{ " + SpanOutcome.ANY_ERROR + service + " }";

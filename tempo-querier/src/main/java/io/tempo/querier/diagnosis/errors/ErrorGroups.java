@@ -62,7 +62,10 @@ public final class ErrorGroups {
             operations.forEach(operation -> names.add(operation.service()));
             group.roots().forEach(root -> names.add(root.getKey().service()));
             // A trace with two of a group's messages counts twice.
-            if (population.marked().requestsWith(group.tally(), operations).isEstimate()
+            if (population
+                            .marked()
+                            .requestsWith(group.key(), group.tally(), operations)
+                            .isEstimate()
                     || (group.members().size() > 1 && errors.hasSeveralMessages(group.key()))) {
                 group.doubt();
             }
@@ -171,7 +174,9 @@ public final class ErrorGroups {
         Map<ErrorGroup, Integer> news =
                 Maps.toMap(
                         groups,
-                        one -> (one.isNoise() ? 2 : 0) + (timeline.trendOf(one).isEmpty() ? 1 : 0));
+                        one ->
+                                (one.isNoise() || one.isFolded() ? 2 : 0)
+                                        + (timeline.trendOf(one).isEmpty() ? 1 : 0));
         List<ErrorReport.Group> described =
                 groups.stream()
                         .sorted(Comparator.comparing(news::get))

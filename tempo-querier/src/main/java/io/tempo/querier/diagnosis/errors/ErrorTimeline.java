@@ -91,6 +91,9 @@ final class ErrorTimeline {
 
     /** Returns the trend of a group: "new", "growing", "peaked", or "" if it has none. */
     String trendOf(ErrorGroup group) {
+        if (group.isFolded()) {
+            return "";
+        }
         double earlier = 0;
         for (ErrorKey key : withTrends ? group.members() : Set.<ErrorKey>of()) {
             Stratum error = Stratum.of(key);

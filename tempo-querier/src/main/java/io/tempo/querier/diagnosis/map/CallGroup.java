@@ -26,7 +26,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The calls from one service that have the same target and outcome.
@@ -82,7 +84,19 @@ record CallGroup(
                 groups.addAll(of(cell.getRowKey(), cell.getColumnKey(), count, all));
             }
         }
+        // Any target of such a caller may have lost calls to the folded group.
+        Set<String> folded =
+                groups.stream()
+                        .filter(CallGroup::isFolded)
+                        .map(CallGroup::caller)
+                        .collect(Collectors.toSet());
+        groups.replaceAll(
+                one -> !one.isAnswered() && folded.contains(one.caller) ? one.marked() : one);
         return groups;
+    }
+
+    private CallGroup marked() {
+        return new CallGroup(caller, callee, target, outcome, calls.marked(), durations);
     }
 
     /**
@@ -157,6 +171,11 @@ record CallGroup(
         return List.of(caller, target.name(), target.rpcService(), outcome);
     }
 
+    /** Returns whether these are the calls to many rare targets, which were counted together. */
+    boolean isFolded() {
+        return target.name().equals(CallCounts.OTHER_TARGETS);
+    }
+
     boolean lacksDatabase() {
         return target.kind() == CallTarget.Kind.DATABASE && target.name().isEmpty();
     }
@@ -167,6 +186,14 @@ record CallGroup(
 
     /** Returns the TraceQL condition that selects these calls, whatever their outcome. */
     String condition() {
+        if (isFolded()) {
+            return MapFields.equal(SERVICE, caller)
+                    + " && "
+                    + TARGET
+                    + " =~ \""
+                    + target.kind().word()
+                    + ":.*\"";
+        }
         return isAnswered()
                 ? MapFields.equal(CALLER, caller) + " && " + MapFields.equal(SERVICE, callee)
                 : MapFields.equal(SERVICE, caller)

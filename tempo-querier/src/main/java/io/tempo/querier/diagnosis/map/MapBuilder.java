@@ -82,6 +82,13 @@ public final class MapBuilder {
             }
         }
         List<CallGroup> calls = CallGroup.of(counts);
+        if (calls.stream().anyMatch(CallGroup::isFolded)) {
+            source.warn(
+                    "There are thousands of databases or external servers, so rare ones are counted"
+                        + " together as "
+                            + CallCounts.OTHER_TARGETS
+                            + ".");
+        }
         if (!population.isExact() && traces.isEverything()) {
             addRare(calls);
         }

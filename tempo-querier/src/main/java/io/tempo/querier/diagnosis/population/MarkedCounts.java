@@ -1,12 +1,12 @@
 package io.tempo.querier.diagnosis.population;
 
+import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.counts.Stratum;
 import io.tempo.core.counts.Stratum.Kind;
 import io.tempo.core.counts.Tally;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.count.Count;
-import io.tempo.querier.diagnosis.count.ErrorCounts;
 import io.tempo.querier.diagnosis.count.ErrorTally;
 
 import java.util.Collection;
@@ -83,7 +83,7 @@ public final class MarkedCounts {
         return population
                 .errors()
                 .requests(wanted)
-                .markedIf(mayLackErrors() && !isCertain(population));
+                .markedIf(!isCertain(population) && !isCertain(population.ofErrors()));
     }
 
     /**
@@ -91,9 +91,9 @@ public final class MarkedCounts {
      *
      * @param operations the operations in which the error began
      */
-    public Count requestsWith(ErrorTally error, Collection<Operation> operations)
+    public Count requestsWith(ErrorKey key, ErrorTally error, Collection<Operation> operations)
             throws InterruptedException {
-        boolean isDoubtful = mayLackErrors();
+        boolean isDoubtful = population.errors().isFolded(key) || !isCertain(population.ofErrors());
         for (Operation operation : operations) {
             isDoubtful |= population.isUnsureOf(operation);
         }
@@ -103,11 +103,6 @@ public final class MarkedCounts {
     /** Returns a sum of the population's spans or calls, with its mark. */
     public Count spans(Count sum) throws InterruptedException {
         return sum.markedIf(!isCertain(population));
-    }
-
-    private boolean mayLackErrors() throws InterruptedException {
-        ErrorCounts errors = population.errors();
-        return !isCertain(population.ofErrors()) || errors.isCut();
     }
 
     /** Returns whether all traces were read, and no duplicate spans were detected. */

@@ -32,6 +32,7 @@ public final class Requests {
             throws InterruptedException {
         Population population =
                 Population.of(session, selection, stepSeconds, Kind.REQUEST, Kind.ERROR);
+        population.omitErrorDetails();
         MarkedCounts.Requests counts = population.marked().requests();
         Requests requests = new Requests();
         counts.strata().forEach(requests::add);

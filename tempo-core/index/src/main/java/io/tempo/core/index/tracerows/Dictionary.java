@@ -10,6 +10,7 @@ import io.tempo.core.traceql.SpanKind;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -47,31 +48,42 @@ final class Dictionary {
     private static final List<SpanKind> KINDS = List.of(SpanKind.values());
     private static final List<SpanOutcome> OUTCOMES = List.of(SpanOutcome.values());
 
-    /** Only the first this many strings and span types are cached once they are decoded. */
+    /** Only the first this many entries of each kind are cached once they are decoded. */
     private static final int MAX_DECODED = 1 << 13;
 
     /** The approximate heap size of a decoded string or span type. */
     private static final int DECODED_BYTES = 80;
 
-    private static final int ERROR_TYPE_BYTES = 1500;
-
     private final ByteStrings texts;
     private final ByteStrings errorTypes;
     private final PackedColumns spanTypes;
 
-    // These caches need no locks. Two threads may decode the same entry, which is harmless because
-    // entries are immutable.
-    private final String[] decodedTexts;
-    private final SpanType[] decodedSpanTypes;
-    private final ErrorType[] decodedErrorTypes;
+    /**
+     * The decoded entries take many times the size of the rows, and a query can hold the rows of
+     * hundreds of row groups. So they are kept only until the next garbage collection. This needs
+     * no lock: two threads may decode the same entry, which is harmless because it is immutable.
+     */
+    private WeakReference<Decoded> decoded = new WeakReference<>(null);
+
+    private final class Decoded {
+        final String[] ofTexts = new String[Math.min(MAX_DECODED, texts.size())];
+        final SpanType[] ofSpans = new SpanType[Math.min(MAX_DECODED, spanTypes.rows())];
+        final ErrorType[] ofErrors = new ErrorType[Math.min(MAX_DECODED, errorTypes.size())];
+    }
 
     private Dictionary(ByteStrings texts, ByteStrings errorTypes, PackedColumns spanTypes) {
         this.texts = texts;
         this.errorTypes = errorTypes;
         this.spanTypes = spanTypes;
-        decodedTexts = new String[Math.min(MAX_DECODED, texts.size())];
-        decodedSpanTypes = new SpanType[Math.min(MAX_DECODED, spanTypes.rows())];
-        decodedErrorTypes = new ErrorType[Math.min(MAX_DECODED / 8, errorTypes.size())];
+    }
+
+    private Decoded decoded() {
+        Decoded known = decoded.get();
+        if (known == null) {
+            known = new Decoded();
+            decoded = new WeakReference<>(known);
+        }
+        return known;
     }
 
     int spanTypeCount() {
@@ -79,15 +91,15 @@ final class Dictionary {
     }
 
     String text(int number) {
-        return decoded(decodedTexts, number, texts::text);
+        return decoded(decoded().ofTexts, number, texts::text);
     }
 
     SpanType spanType(int number) {
-        return decoded(decodedSpanTypes, number, this::decodeSpanType);
+        return decoded(decoded().ofSpans, number, this::decodeSpanType);
     }
 
     ErrorType errorType(int number) {
-        return decoded(decodedErrorTypes, number, this::decodeErrorType);
+        return decoded(decoded().ofErrors, number, this::decodeErrorType);
     }
 
     private static <T> T decoded(T[] known, int number, IntFunction<T> decode) {
@@ -136,11 +148,7 @@ final class Dictionary {
     }
 
     long memoryBytes() {
-        return texts.memoryBytes()
-                + errorTypes.memoryBytes()
-                + spanTypes.memoryBytes()
-                + (long) DECODED_BYTES * (decodedTexts.length + decodedSpanTypes.length)
-                + (long) ERROR_TYPE_BYTES * decodedErrorTypes.length;
+        return texts.memoryBytes() + errorTypes.memoryBytes() + spanTypes.memoryBytes();
     }
 
     void write(PageOutput out) {
