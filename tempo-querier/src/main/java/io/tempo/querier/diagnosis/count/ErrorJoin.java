@@ -37,7 +37,8 @@ import java.util.stream.IntStream;
  *
  * <p>An index lacks most texts and times, so only plain cases are decided as {@code Cause} would
  * decide them from the full spans. In other cases, such as a time-out whose callee was still
- * running, the join guesses and marks its result as not sure.
+ * running, the join guesses and marks its result as not sure. Each link between two fragments can
+ * raise a doubt, and so can the trace as a whole; see {@link #isPlain}.
  */
 final class ErrorJoin {
     /**
@@ -70,6 +71,12 @@ final class ErrorJoin {
     private boolean isSure = true;
     private boolean isComplete = true;
 
+    /** Whether a span that is not a call has a child in another block, and errors in its own. */
+    private boolean isCutWithinAService;
+
+    /** Whether a callee in another block leaves open if its request failed. */
+    private boolean hasUndecidedCallee;
+
     ErrorJoin(List<FragmentJoin.Fragment> fragments, boolean onlyErrors) {
         this.fragments = fragments;
         this.onlyErrors = onlyErrors;
@@ -91,10 +98,7 @@ final class ErrorJoin {
                             .filter(error -> errors.get(error).has(Verdict.Trait.CAUSE))
                             .findFirst()
                             .orElse(-1);
-            isSure = own != Outcome.UNDECIDED || boundarySpans.orphans().isEmpty();
         }
-        // A second root means that two traces share an id, or that spans were sent twice.
-        isSure &= fragments.stream().skip(1).noneMatch(fragment -> fragment.top().isRoot());
         // If several spans of one block have the same parent in another block, their errors were
         // analyzed together, and they share one result. So link only one of them, the longest, to
         // that parent.
@@ -109,8 +113,8 @@ final class ErrorJoin {
         siblings.values().forEach(orphan -> link(orphan, dropped));
         boolean isByRoot =
                 cause >= 0 && cause < firstError[1] && head.top().isRoot() && head.top().hasError();
-        isSure &= outcome == Outcome.HANDLED || isByRoot || !repeatsAMessage();
         List<ErrorRow> remaining = new ArrayList<>(remaining(dropped));
+        isSure &= isPlain(isByRoot, remaining);
         addLogged(remaining);
         return remaining.isEmpty()
                 ? JoinedTrace.Judgement.NO_ERRORS
@@ -118,16 +122,58 @@ final class ErrorJoin {
     }
 
     /**
+     * Returns whether nothing in the trace as a whole needs the full spans.
+     *
+     * @param isByRoot whether the root span itself reports the failure of the request
+     */
+    private boolean isPlain(boolean isByRoot, List<ErrorRow> remaining) {
+        // A second root means that two traces share an id, or that spans were sent twice.
+        if (fragments.stream().skip(1).anyMatch(fragment -> fragment.top().isRoot())) {
+            return false;
+        }
+        FragmentJoin.Fragment head = fragments.getFirst();
+        boolean isUndecided =
+                head.top().isRoot()
+                        && head.rows().outcome(head.row()) == Outcome.UNDECIDED
+                        && !boundarySpans.orphans().isEmpty();
+        // The root does not decide, so the outcome depends on what the other spans did later.
+        boolean dependsOnLaterWork =
+                !isByRoot
+                        && (hasUndecidedCallee
+                                || hidesAConsumer()
+                                || (outcome != Outcome.HANDLED && repeatsAMessage()));
+        boolean mayHaveRecovered = outcome != Outcome.HANDLED && isCutWithinAService;
+        // The text of a callee's error may explain the failure better than the error that is
+        // blamed.
+        boolean hasRival =
+                cause >= 0
+                        && passedOn.values().stream()
+                                .anyMatch(error -> error != cause && !passedOn.containsKey(error));
+        boolean hasSeveral = fragments.size() > 1 && remaining.size() > 1;
+        // Errors in work that a time-out has abandoned do not count.
+        boolean mayBeAbandoned = hasSeveral && remaining.stream().anyMatch(ErrorJoin::brokeOff);
+        // An exception that looks handled in one block may explain or repeat an error in another.
+        boolean mayBeRepeated =
+                hasSeveral && !remaining.stream().allMatch(error -> error.span().hasError());
+        return !(isUndecided
+                || dependsOnLaterWork
+                || mayHaveRecovered
+                || hasRival
+                || mayBeAbandoned
+                || mayBeRepeated);
+    }
+
+    private static boolean brokeOff(ErrorRow error) {
+        return error.has(Verdict.Trait.TIMEOUT)
+                || error.has(Verdict.Trait.UNANSWERED)
+                || error.has(Verdict.Trait.HANG_UP);
+    }
+
+    /**
      * Adds the exceptions from log records whose spans are stored in other blocks to the trace's
      * errors in {@code remaining}.
      */
     private void addLogged(List<ErrorRow> remaining) {
-        // An exception that looks handled in one block may explain or repeat an error in another
-        // block, so the trace's outcome is then a guess.
-        isSure &=
-                fragments.size() == 1
-                        || remaining.size() == 1
-                        || remaining.stream().allMatch(error -> error.span().hasError());
         // Begin with the exceptions that were logged in failed spans. One that was logged in a
         // successful span may only repeat such an exception, and can then be left out.
         List<OrphanParents.Orphan> logged = new ArrayList<>(boundarySpans.logged());
@@ -163,17 +209,18 @@ final class ErrorJoin {
         boolean isMessage =
                 type.kind() == SpanKind.PRODUCER && !type.service().equals(span.type().service());
         boolean handsUp = span.reach() == Verdict.Reach.TOP && !isMessage;
+        // Whether a span passes on an error depends on the order and the texts of all its children.
+        // Only a call with its callee is simple enough for the rows.
+        isSure &=
+                !type.hasError() || (above >= 0 && type.isOutgoing() && (!isMessage || below < 0));
+        isCutWithinAService |= !type.isOutgoing() && hasErrorsBeside(orphan);
         if (above >= 0) {
-            // A failed producer may only have passed on the error of its consumer, so the trace's
-            // outcome is a guess.
-            isSure &= !isMessage || below < 0;
             linkToOrigin(above, span, handsUp ? below : -1, dropped);
         } else if (handsUp) {
             // The child failed, but no error began in its parent. That is certain to be a handled
             // error only if the parent explicitly reports success.
             isSure &=
-                    !type.hasError()
-                            && type.reportsSuccess()
+                    type.reportsSuccess()
                             && span.type().kind() != SpanKind.INTERNAL
                             && !errors.get(below).has(Verdict.Trait.CANCELLATION)
                             && (type.isOutgoing() || span.duration() <= parent.duration());
@@ -183,8 +230,15 @@ final class ErrorJoin {
         } else if (span.outcome() == Outcome.UNDECIDED) {
             boolean isConsumer = isMessage || span.type().kind() == SpanKind.CONSUMER;
             outcome = isConsumer && cause < 0 ? Outcome.UNDECIDED : outcome;
+            hasUndecidedCallee |= !isConsumer;
             isSure &= isConsumer || (type.kind() == SpanKind.CLIENT && !type.hasError());
         }
+    }
+
+    /** Returns whether the block with the parent of a span has errors of this trace. */
+    private boolean hasErrorsBeside(OrphanParents.Orphan orphan) {
+        OrphanParents.Orphan parent = boundarySpans.findParent(orphan);
+        return parent == null || firstError[parent.fragment()] < firstError[parent.fragment() + 1];
     }
 
     /**
@@ -242,9 +296,7 @@ final class ErrorJoin {
                         / Math.max(1, 1e6 * (double) (own.endMillis() - own.startMillis()));
         boolean timedOut = own.has(Verdict.Trait.TIMEOUT);
         if (below < 0) {
-            boolean brokeOff =
-                    timedOut || own.has(Verdict.Trait.UNANSWERED) || own.has(Verdict.Trait.HANG_UP);
-            if (brokeOff && share >= RUNNING_SHARE) {
+            if (brokeOff(own) && share >= RUNNING_SHARE) {
                 isSure = false;
                 if (share > 1) {
                     waitsFor(above, span);
@@ -261,13 +313,8 @@ final class ErrorJoin {
         }
         boolean mayHaveNoticed =
                 SpanRows.shortId(theirs.spanId()) == span.id() || theirs.has(Verdict.Trait.HANG_UP);
-        boolean hasOwnReason =
-                !own.span().isOutgoing()
-                        && ((own.has(Verdict.Trait.TEXT)
-                                        && !own.message().contains(theirs.message()))
-                                || own.span().outcome() != theirs.span().outcome());
-        isSure &= !(timedOut && (mayHaveNoticed || share >= RUNNING_SHARE)) && !hasOwnReason;
-        isSure &= passedOn.putIfAbsent(above, below) == null;
+        boolean isOnlyCallee = passedOn.putIfAbsent(above, below) == null;
+        isSure &= isOnlyCallee && !(timedOut && (mayHaveNoticed || share >= RUNNING_SHARE));
         dropped.add(above);
         if (own.span().isOutgoing()) {
             ErrorType type = theirs.type();
@@ -335,6 +382,24 @@ final class ErrorJoin {
             }
         }
         return false;
+    }
+
+    /**
+     * Returns whether a consumer lies in a block whose error was passed up to another block. That
+     * block stopped at this error, and did not check whether the consumer fails the request.
+     */
+    private boolean hidesAConsumer() {
+        Set<Integer> failed = new HashSet<>();
+        for (OrphanParents.Orphan orphan : boundarySpans.orphans()) {
+            if (orphan.span().reach() == Verdict.Reach.TOP) {
+                failed.add(orphan.fragment());
+            }
+        }
+        return boundarySpans.spans().stream()
+                .anyMatch(
+                        one ->
+                                one.span().type().kind() == SpanKind.CONSUMER
+                                        && failed.contains(one.fragment()));
     }
 
     private void addCause(BoundarySpan span, int error) {

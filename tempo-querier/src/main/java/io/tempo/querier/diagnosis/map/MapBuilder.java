@@ -85,7 +85,7 @@ public final class MapBuilder {
         if (calls.stream().anyMatch(CallGroup::isFolded)) {
             source.warn(
                     "There are thousands of databases or external servers, so rare ones are counted"
-                        + " together as "
+                            + " together as "
                             + CallCounts.OTHER_TARGETS
                             + ".");
         }
