@@ -39,6 +39,7 @@ public final class SpanSource {
     private long ids;
     private Random randomIds;
     private IndexKit kit;
+    private long answerBytes = 1 << 30;
     private DiagnosisSession.Limits limits = DiagnosisSession.Limits.DEFAULT;
 
     /** The block of each span, by any number; null for one block without an index. */
@@ -191,6 +192,12 @@ public final class SpanSource {
         return this;
     }
 
+    /** Limits the memory of one query. */
+    SpanSource withAnswerBytes(long bytes) {
+        answerBytes = bytes;
+        return this;
+    }
+
     /** A question to the traces. */
     public interface Question<T> {
         T of(DiagnosisSession session) throws InterruptedException;
@@ -219,6 +226,7 @@ public final class SpanSource {
         }
 
         return kit.diagnose(
+                answerBytes,
                 queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
     }
 

@@ -121,7 +121,13 @@ public final class IndexKit {
 
     /** Answers a request of the diagnosis with a server of its own. */
     public <T> T diagnose(DiagnosisQueries.Answering<T> answering) throws InterruptedException {
-        try (Server server = server()) {
+        return diagnose(1 << 30, answering);
+    }
+
+    /** As the other {@code diagnose}, with a limit on the memory of the answer. */
+    public <T> T diagnose(long answerBytes, DiagnosisQueries.Answering<T> answering)
+            throws InterruptedException {
+        try (Server server = new Server(answerBytes)) {
             return server.frontend.diagnose(FrontendKit.query(), answering);
         }
     }

@@ -223,6 +223,7 @@ final class ErrorJoin {
                     type.reportsSuccess()
                             && span.type().kind() != SpanKind.INTERNAL
                             && !errors.get(below).has(Verdict.Trait.CANCELLATION)
+                            && !errors.get(below).has(Verdict.Trait.UNCERTAIN)
                             && (type.isOutgoing() || span.duration() <= parent.duration());
         }
         if (below >= 0 && !handsUp) {
