@@ -1,6 +1,8 @@
 import { render } from 'preact';
 
 import './style/main.css';
+import './core';
+import { askSettledAhead } from './api/settled';
 import { followClock } from './state/clock';
 import { applyTheme } from './state/settings';
 import { followLinks } from './state/url';
@@ -9,6 +11,7 @@ import { askAhead } from './trace/request';
 import { Page } from './views/page/Page';
 
 askAhead();
+askSettledAhead();
 applyTheme();
 followLinks();
 followClock();

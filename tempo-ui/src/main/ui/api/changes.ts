@@ -91,6 +91,8 @@ export interface Changes {
   omittedFindings: number;
   /** Of the leading operations, if they were asked for. */
   values: OperationValues[];
+  /** Whether `values`, and `shared` of the findings, are empty only because no attributes were read. */
+  attributesOmitted: boolean;
   current: SideFigures;
   baseline: SideFigures;
   /** Depth first. */
@@ -99,7 +101,8 @@ export interface Changes {
   warnings: string[];
 }
 
-export function changesOf({ current, baseline }: Sides, signal: AbortSignal, withValues = false): Promise<Changes> {
+/** Compares two sides. Reading their attributes takes longer than all the rest. */
+export function changesOf({ current, baseline }: Sides, signal: AbortSignal, withAttributes = false): Promise<Changes> {
   return askJson(
     'api/changes',
     {
@@ -110,7 +113,7 @@ export function changesOf({ current, baseline }: Sides, signal: AbortSignal, wit
       baselineStart: baseline.range.start,
       baselineEnd: baseline.range.end,
       attributes: 'false',
-      values: withValues ? 'true' : undefined,
+      [withAttributes ? 'values' : 'quick']: 'true',
     },
     signal,
   );

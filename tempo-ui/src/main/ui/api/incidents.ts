@@ -61,11 +61,20 @@ export interface Incidents {
   warnings: string[];
 }
 
-export function incidentsOf(q: string, range: Range, signal: AbortSignal, withChanges = false): Promise<Incidents> {
-  const changes = withChanges ? 'true' : undefined;
+/**
+ * @param options `changes` adds the comparison of the first incident. `quick` is for a page that also counts the
+ *   requests of the range; it leaves out the attributes of the comparison
+ */
+export function incidentsOf(
+  q: string,
+  range: Range,
+  signal: AbortSignal,
+  options: { changes?: boolean; quick?: boolean } = {},
+): Promise<Incidents> {
+  const [changes, quick] = [options.changes, options.quick].map((wanted) => (wanted ? 'true' : undefined));
   return askJson(
     'api/incidents',
-    { q, start: range.start, end: range.end, attributes: 'false', changes, ...sharing() },
+    { q, start: range.start, end: range.end, attributes: 'false', changes, quick, ...sharing() },
     signal,
   );
 }

@@ -64,5 +64,9 @@ export async function measurable(range: Range): Promise<Measurable> {
 /** The part of a view's range that metrics queries can cover. `again` counts the user's refreshes. */
 export function useMeasurable(view: View, again: number): Partial<Measurable> {
   const causes = [view.since, view.start, view.end, view.tenant, again, useTicks()];
-  return useAnswer(async () => measurable(await settled(rangeOf(view))), causes).value ?? {};
+  const ask = async () => {
+    const [range] = await Promise.all([settled(rangeOf(view)), serverSettings()]);
+    return measurable(range);
+  };
+  return useAnswer(ask, causes).value ?? {};
 }

@@ -12,20 +12,39 @@ interface Settled {
   endUnixMs: number;
 }
 
-/** The requests of a page are sent within this time, and get the same end. */
+/** The requests of a page are sent within this time after the response, and get the same end. */
 const KEPT_MILLIS = 2000;
 
 const shownEnd = new Store<number | undefined>(undefined);
-let last: { tenant?: string; at: number; answer: Promise<Settled | undefined> } | undefined;
+let last: { tenant?: string; until: number; answer: Promise<Settled | undefined> } | undefined;
+
+function askSettled(): Promise<Settled | undefined> {
+  const { tenant } = currentView();
+  if (!last || last.tenant !== tenant || performance.now() > last.until) {
+    // The requests of the page itself report a failure.
+    const own = { tenant, until: Infinity, answer: askJson<Settled>('api/settled').catch(() => undefined) };
+    void own.answer.then(() => (own.until = performance.now() + KEPT_MILLIS));
+    last = own;
+  }
+  return last.answer;
+}
+
+/** All counts of a page wait for this request, so it is sent while the code of the page is still loading. */
+export function askSettledAhead(): void {
+  const { p = '', incident } = currentView();
+  if (!incident && !['trace', 'compare', 'live', 'status'].includes(p)) {
+    void askSettled();
+  }
+}
+
+/** Whether the server receives very many spans. */
+export async function isBusy(): Promise<boolean> {
+  return (await askSettled())?.busy ?? false;
+}
 
 /** A range of the page without its last seconds if the server is busy, unless the page would lose most of its time. */
 export async function settled(range: Range): Promise<Range> {
-  const { tenant } = currentView();
-  if (!last || last.tenant !== tenant || performance.now() - last.at > KEPT_MILLIS) {
-    // The requests of the page itself report a failure.
-    last = { tenant, at: performance.now(), answer: askJson<Settled>('api/settled').catch(() => undefined) };
-  }
-  const answer = await last.answer;
+  const answer = await askSettled();
   const end = answer?.busy ? answer.endUnixMs / 1000 : Infinity;
   const page = rangeOf(currentView());
   const isCut = end < page.end && 2 * end >= page.start + page.end;

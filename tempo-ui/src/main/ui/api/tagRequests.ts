@@ -1,5 +1,6 @@
 // The requests behind tags.ts. They are loaded on first use, since the first paint does not need them.
 
+import '../core';
 import type { Range } from '../state/range';
 import { currentView } from '../state/url';
 import { askJson } from './client';

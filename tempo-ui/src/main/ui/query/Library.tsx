@@ -1,5 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 
+import '../core';
 import { visible } from '../api/values';
 import { saveFile } from '../parts/file';
 import { count } from '../parts/format';

@@ -1,3 +1,4 @@
+import '../core';
 import { fieldNames, fieldValues, NO_VALUES, type FieldValues } from '../api/tags';
 import type { Range } from '../state/range';
 import { recentQueries } from '../state/recent';

@@ -21,6 +21,7 @@ import {
   type DecorationSet,
 } from '@codemirror/view';
 
+import '../core';
 import { visible } from '../api/values';
 import type { Completion } from './completion';
 import { tokenize } from './tokens';

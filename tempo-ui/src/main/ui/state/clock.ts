@@ -18,7 +18,7 @@ const ticks = new Store(0);
 const held = new Store<number | undefined>(undefined);
 let askedAt = Date.now();
 let isByClock = false;
-let waiting = 0;
+const waiting = new Set<Promise<unknown>>();
 let busySince = 0;
 let restsUntil = 0;
 
@@ -27,6 +27,14 @@ export async function pause(millis: number): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, millis));
   while (document.hidden) {
     await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
+  }
+}
+
+/** As {@link pause}, and then until the page has its responses. For work that must not compete with them. */
+export async function pauseUntilIdle(millis: number): Promise<void> {
+  await pause(millis);
+  while (waiting.size > 0) {
+    await Promise.all(waiting);
   }
 }
 
@@ -47,9 +55,10 @@ export function byClock(): boolean {
 
 /** Notes a request. The clock waits for its end, so that those to a slow server do not pile up. */
 export function awaited(request: Promise<unknown>): void {
-  busySince = waiting++ === 0 ? performance.now() : busySince;
+  busySince = waiting.size === 0 ? performance.now() : busySince;
+  waiting.add(request);
   void request.finally(() => {
-    waiting--;
+    waiting.delete(request);
     restsUntil = Math.max(restsUntil, Date.now() + REST_FACTOR * (performance.now() - busySince));
   });
 }
@@ -84,7 +93,7 @@ export function followClock(): void {
       held.set(undefined);
     }
     const isDue = Date.now() - askedAt >= Math.max(SOONEST_MILLIS, 1000 * PART * (range.end - range.start));
-    if (!isDue || end || document.hidden || waiting > 0 || !document.querySelector('.range')) {
+    if (!isDue || end || document.hidden || waiting.size > 0 || !document.querySelector('.range')) {
       return;
     }
     if (isRead()) {

@@ -3,10 +3,12 @@ import { useMemo, useState } from 'preact/hooks';
 import type { Changes, Sides } from '../../api/changes';
 import { count, shortened } from '../../parts/format';
 
+import { Loading, Problem } from '../../parts/Parts';
 import { ShareCard, withoutScope } from '../../parts/ShareCard';
 import { narrowed } from '../../query/conditions';
 
 import { linkTo, type View } from '../../state/url';
+import { CANCELLED } from '../../state/work';
 import { attributesOf, LEAST_EVIDENCE, type AttributeDifference } from './attributes';
 
 const AT_FIRST = 6;
@@ -16,19 +18,27 @@ const MOST_DUPLICATES = 3;
 interface Props {
   changes: Changes;
   sides: Sides;
-
+  /** Of the request for the attributes. */
+  failure: unknown;
   view: View;
 }
 
 /** The attributes in which the two sides differ, in the operations that changed. */
-export function DifferingAttributes({ changes, sides, view }: Props) {
+export function DifferingAttributes({ changes, sides, failure, view }: Props) {
   const [all, setAll] = useState(false);
   const found = useMemo(() => attributesOf(sides, changes).slice(0, MOST), [changes]);
   const shown = all ? found : found.filter(({ isTelling }) => isTelling).slice(0, AT_FIRST);
   return (
     <section class="attributes">
       <h2>Attributes that differ</h2>
-      {shown.length === 0 && (
+      {failure === CANCELLED ? (
+        <p class="hint">The attributes were not compared.</p>
+      ) : failure !== undefined ? (
+        <Problem failure={failure} part="The attributes were not compared" />
+      ) : (
+        changes.attributesOmitted && <Loading text="Comparing the attributes …" />
+      )}
+      {shown.length === 0 && !changes.attributesOmitted && (
         <p class="hint">No attribute sets the two sides apart as a whole, beyond chance and the outcome itself.</p>
       )}
       <div class="differences">

@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
+import '../../core';
 import { changesOf, type SideFigures } from '../../api/changes';
 import { incidentsOf } from '../../api/incidents';
 import { useSettled } from '../../api/settled';
@@ -20,6 +21,7 @@ import { DifferingAttributes } from './DifferingAttributes';
 import { Findings } from './Findings';
 import { parametersOf, SideChoice } from './SideChoice';
 import { SidesChart } from './SidesChart';
+import { isComparable, useAttributes } from './useAttributes';
 
 /** How two sets of traces differ: in words, by attribute, and call by call. */
 export function WhatChanged() {
@@ -58,7 +60,7 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
   const found = useAnswer(
     async (signal) =>
       against === 'before'
-        ? { query, range, ...(await incidentsOf(query, range, signal, opensOnIncident)) }
+        ? { query, range, ...(await incidentsOf(query, range, signal, { changes: opensOnIncident, quick: true })) }
         : undefined,
     [against === 'before', query, range],
   );
@@ -70,20 +72,23 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
         ? { ...address, ...comparing(incidents[0]) }
         : address;
   const waits =
-    (isFitting && !address.basestart) || (opensOnIncident && (found.running || found.failure === CANCELLED));
+    (isFitting && !view.basestart) || (opensOnIncident && (found.running || found.failure === CANCELLED));
   // When the clock moves the range, the comparison follows once its incidents are known.
   const compared = (opensOnIncident && found.value?.range) || range;
   const sides = waits ? undefined : sidesOf(view, compared);
-  const { value, failure, running } = useAnswer(
+  const comparison = useAnswer(
     async (signal) =>
       sides && {
         sides,
         changes:
           (opensOnIncident && found.value?.query === query && found.value.changes) ||
-          (await changesOf(sides, signal, true)),
+          (await changesOf(sides, signal)),
       },
     [JSON.stringify(sides), compared],
   );
+  const { failure, running } = comparison;
+  const loaded = useAttributes(comparison.value);
+  const { value } = loaded;
   // A busy machine slows other operations too, and these must not lead the findings about an incident.
   const incident = incidents.find((one) => String(one.compared?.start) === view.selstart);
   const isElsewhere = ({ service, kind }: { service: string; kind: string }) =>
@@ -91,10 +96,10 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
   const findings = [...(value?.changes.findings ?? [])].sort((a, b) =>
     incident ? isElsewhere(a) - isElsewhere(b) : 0,
   );
-  const isComparable = value && value.changes.current.sample.traces > 0 && value.changes.baseline.sample.traces > 0;
+  const hasBothSides = value && isComparable(value.changes);
   // Whoever asks what sets some errors apart knows the errors already, and the findings would only repeat them.
   const leadsWithAttributes = against === 'rest' && asksForErrors(query);
-  const attributes = isComparable && <DifferingAttributes {...value} view={view} />;
+  const attributes = hasBothSides && <DifferingAttributes {...value} failure={loaded.failure} view={view} />;
   return (
     <>
       <SideChoice view={view} range={range} releases={releases} incidents={incidents} />
@@ -104,7 +109,7 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
 
       {!value && (running || (waits && (isFitting || found.running))) && <Loading text="Comparing …" />}
       {failure !== undefined && <Problem failure={failure} />}
-      <Warnings texts={value?.changes.warnings} />
+      <Warnings texts={[...new Set([...(found.value?.warnings ?? []), ...(value?.changes.warnings ?? [])])]} />
       {value && (
         <div class={running ? 'comparison verdicts older' : 'comparison verdicts'}>
           <div class="sides" role="status">
@@ -112,8 +117,11 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
             <SideSummary look="others" name="Baseline" figures={value.changes.baseline} />
           </div>
           {leadsWithAttributes && attributes}
-          {(isComparable || value.changes.findings.length > 0) && (
+          {(hasBothSides || value.changes.findings.length > 0) && (
             <Findings changes={{ ...value.changes, findings }} current={value.sides.current} />
+          )}
+          {loaded.running && !leadsWithAttributes && findings.length > 0 && (
+            <p class="hint older">Looking for what these calls have in common …</p>
           )}
         </div>
       )}
@@ -125,7 +133,7 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
         incidents={incidents}
         isCompared={value !== undefined}
       />
-      {isComparable && (
+      {hasBothSides && (
         <div class={running ? 'comparison older' : 'comparison'}>
           {!leadsWithAttributes && attributes}
           <CallTree key={location.search} changes={value.changes} />

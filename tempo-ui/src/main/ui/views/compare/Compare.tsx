@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 
+import '../../core';
 import type { Diagnosis } from '../../api/cause';
 import { visible } from '../../api/values';
 import { count, duration, shortened, signed, time } from '../../parts/format';

@@ -1,3 +1,4 @@
+import '../../core';
 import { askJson } from '../../api/client';
 import { impactOf, type ErrorGroup, type Example } from '../../api/errors';
 import { textAt, visible } from '../../api/values';

@@ -1,3 +1,4 @@
+import '../../core';
 import { prefer, useSettings } from '../../state/settings';
 
 const KEYS = [

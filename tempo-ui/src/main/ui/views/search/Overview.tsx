@@ -46,7 +46,7 @@ export function useCounts(view: View, range: Range, more: boolean): Counts {
   const part = density.value?.part;
   const { value: releases } = useReleases(more && !measures(query) ? (part ?? range) : undefined);
   const found = useAnswer(
-    async (signal) => (view.q ? undefined : incidentsOf('', await settled(range), signal)),
+    async (signal) => (view.q ? undefined : incidentsOf('', await settled(range), signal, { quick: true })),
     [!view.q, range.start, range.end, view.tenant],
     { inBackground: true },
   );
@@ -95,7 +95,7 @@ export function Overview({
     <div class="overview">
       <div>
         {!isCounted ? (
-          <Scatter incidents={incidents} traces={traces} view={view} />
+          traces.length > 0 && <Scatter incidents={incidents} traces={traces} view={view} />
         ) : density ? (
           <Heatmap density={density} releases={releases} incidents={incidents} view={view} />
         ) : (

@@ -1,3 +1,4 @@
+import '../../core';
 import { seriesOf, unitOf } from '../../api/metrics';
 import { measurable } from '../../api/server';
 import { Chart } from '../../parts/Chart';

@@ -76,6 +76,12 @@ export function Search() {
     answer.nextPage !== undefined ||
     ((running || Boolean(cancelled)) && traces.length >= limit);
   const counts = useCounts(charted, present, isAhead || (more && traces.length > 0));
+  // The counts may arrive before the list. Those of a few traces wait, since the list then replaces them by dots.
+  const hasEarlyParts =
+    isAhead &&
+    traces.length === 0 &&
+    ((!counts.density.running && (counts.density.value?.total ?? 0) > limit) ||
+      (!counts.found.running && Boolean(counts.found.value?.incidents.length)));
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
 
   const status = cancelled ? (
@@ -93,9 +99,11 @@ export function Search() {
       </div>
       {measures(query) && <QueryChart query={query} range={present} />}
       {traces.length === 0 && status && <div class="summary">{status}</div>}
+      {(traces.length > 0 || hasEarlyParts) && (
+        <Overview traces={traces} more={more || hasEarlyParts} {...counts} view={hasEarlyParts ? view : answered} />
+      )}
       {traces.length > 0 && (
         <>
-          <Overview traces={traces} more={more} {...counts} view={answered} />
           <div class="summary">
             <Summary traces={traces} more={more} counts={counts} view={answered} />
             {status}

@@ -1,3 +1,4 @@
+import '../../core';
 import { changesOf } from '../../api/changes';
 import { visible } from '../../api/values';
 import { about, count } from '../../parts/format';

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { tracesOf } from '../../api/search';
 import { calculates, stagesOf } from '../../query/stages';
-import { pause } from '../../state/clock';
+import { pauseUntilIdle } from '../../state/clock';
 import { ARRIVING_SECONDS, rangeOf } from '../../state/range';
 import type { View } from '../../state/url';
 import { startMillis } from './Results';
@@ -30,7 +30,7 @@ export function useNewTraces(
         : Math.max(1000 * (range.end - 3 * ARRIVING_SECONDS), ...listed.map(startMillis));
     void (async () => {
       for (let count = 0, wait = EVERY_MILLIS; follows && count < MANY_NEW && !control.signal.aborted;) {
-        await pause(wait);
+        await pauseUntilIdle(wait);
         const began = performance.now();
         // A listed trace may be from a clock that is ahead.
         const start = Math.floor(after / 1000);

@@ -2,8 +2,9 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 
 import { SCAN_LIMIT } from '../../api/metrics';
 import { search, tracesOf, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
+import { isBusy } from '../../api/settled';
 import { calculates, stagesOf, written } from '../../query/stages';
-import { pause } from '../../state/clock';
+import { pauseUntilIdle } from '../../state/clock';
 import { ARRIVING_SECONDS, rangeOf, type Range } from '../../state/range';
 import { rememberQuery } from '../../state/recent';
 import { useRetries } from '../../state/retry';
@@ -95,8 +96,13 @@ export function useSearch(
     setState((old) => ({ ...old, running: true, cancelled: false, failure: undefined }));
     void (async () => {
       try {
+        // Without a filter, the newest traces of a busy server are all still arriving, so they are not asked for.
+        let earlier =
+          !query && !view.end && skipsArriving(view) && (await isBusy())
+            ? await settledPage(request, 1000 * range.end, own.signal)
+            : undefined;
         let last: SearchAnswer = {};
-        for await (const answer of search(request, own.signal)) {
+        for await (const answer of earlier ? [] : search(request, own.signal)) {
           last = answer;
           if (!isCrowded(answer, view)) {
             setState({ answer, query, range, running: true });
@@ -104,8 +110,9 @@ export function useSearch(
             setState((old) => ({ ...old, crowded: range }));
           }
         }
-        const earlier =
-          last.nextPage && isCrowded(last, view) ? await settledPage(request, last, own.signal) : undefined;
+        if (last.nextPage && isCrowded(last, view)) {
+          earlier = await settledPage(request, Math.max(...last.traces!.map(startMillis)), own.signal);
+        }
         last = earlier?.answer ?? last;
         request.range = earlier?.range ?? range;
         own.end();
@@ -174,17 +181,24 @@ export function useSearch(
   return { state, asked, showMore: () => void showMore() };
 }
 
-function isCrowded({ traces = [] }: SearchAnswer, { order, arriving }: View): boolean {
-  return order !== 'longest' && !arriving && traces.filter(isArriving).length > MOST_ARRIVING;
+function skipsArriving({ order, arriving }: View): boolean {
+  return order !== 'longest' && !arriving;
 }
 
-/** The first page without the traces that are still arriving; undefined if the traffic has only just begun. */
+function isCrowded({ traces = [] }: SearchAnswer, view: View): boolean {
+  return skipsArriving(view) && traces.filter(isArriving).length > MOST_ARRIVING;
+}
+
+/**
+ * The first page without the traces that are still arriving; undefined if the traffic has only just begun.
+ *
+ * @param newest the start of the newest trace, in unix milliseconds
+ */
 async function settledPage(
   request: SearchRequest,
-  { traces = [] }: SearchAnswer,
+  newest: number,
   signal: AbortSignal,
 ): Promise<{ answer: SearchAnswer; range: Range } | undefined> {
-  const newest = Math.max(...traces.map(startMillis));
   const range = { start: request.range.start, end: Math.floor(newest / 1000) - ARRIVING_SECONDS };
   let answer: SearchAnswer = {};
   for await (const soFar of range.end > range.start ? search({ ...request, range }, signal) : []) {
@@ -216,7 +230,7 @@ async function complete(
     end: request.range.end,
   };
   for (const millis of young.length > 0 ? pauses : []) {
-    await pause(millis);
+    await pauseUntilIdle(millis);
     const latest = new Map(
       (await tracesOf({ ...request, range, limit: 2 * request.limit }, signal)).map((trace) => [trace.traceID, trace]),
     );

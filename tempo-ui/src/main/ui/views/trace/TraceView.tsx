@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 
+import '../../core';
 import { ApiError } from '../../api/client';
 import { visible } from '../../api/values';
 import { Palette, paletteOf } from '../../parts/colour';

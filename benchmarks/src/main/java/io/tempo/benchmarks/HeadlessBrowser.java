@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -39,6 +40,9 @@ final class HeadlessBrowser implements AutoCloseable {
             window.setTimeout = (set => (task, millis) => (millis >= 1000 ? 0 : set(task, millis)))(setTimeout);
             window.setInterval = () => 0;
             window.exchanges = [];
+            new MutationObserver(() => {
+              window.findingsAt ??= document.querySelector('.findings, .unchanged') ? performance.now() : undefined;
+            }).observe(document, { childList: true, subtree: true });
             window.fetch = (fetch => (address, options) => {
               const one = { uri: new URL(address, location).href, began: performance.now(), status: 0, body: '' };
               exchanges.push(one);
@@ -178,6 +182,17 @@ final class HeadlessBrowser implements AutoCloseable {
      */
     List<Exchange> click(String selector) throws IOException, InterruptedException {
         return run(CLICK, selector).asBoolean() ? await() : List.of();
+    }
+
+    /**
+     * Returns the seconds since the page was opened after which it showed the findings of
+     * <i>Changes</i>, or that there are none. It looks at the document, so it suits any version.
+     */
+    OptionalDouble findingsShown() throws IOException, InterruptedException {
+        JsonNode millis = run("return window.findingsAt ?? null");
+        return millis.isNumber()
+                ? OptionalDouble.of(millis.asDouble() / 1000)
+                : OptionalDouble.empty();
     }
 
     /** Leaves the page, which might go on asking. */

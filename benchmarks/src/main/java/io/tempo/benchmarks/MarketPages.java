@@ -14,7 +14,7 @@ import java.util.function.DoubleSupplier;
 
 /**
  * Opens the pages of the server's own web UI, and prints how long each takes: from its first
- * request to its last answer.
+ * request to its last response, and for <i>Changes</i> also until its findings are visible.
  *
  * @param firstSecond when the marketplace began
  * @param showsRequests whether to print every request too
@@ -50,7 +50,14 @@ record MarketPages(
             for (MarketFilter filter : MarketFilter.values()) {
                 for (String page : PAGES) {
                     double cpu = cpuSeconds.getAsDouble();
-                    faults += report(page, filter, open(browser, page, filter, seconds), cpu);
+                    List<Exchange> opened = open(browser, page, filter, seconds);
+                    faults += report(page, filter, opened, cpu);
+                    browser.findingsShown()
+                            .ifPresent(
+                                    at ->
+                                            System.out.printf(
+                                                    "%-32s %6.2f%n",
+                                                    "  its findings", at - beginOf(opened)));
                     if (page.equals("Errors")) {
                         cpu = cpuSeconds.getAsDouble();
                         List<Exchange> asked = browser.click(".error-groups button[aria-expanded]");
@@ -79,9 +86,13 @@ record MarketPages(
                 api.address("/ui/" + view + (query.isEmpty() ? "" : "&q=" + query)), end);
     }
 
+    private static double beginOf(List<Exchange> asked) {
+        return asked.stream().mapToDouble(Exchange::began).min().orElse(0);
+    }
+
     private int report(String page, MarketFilter filter, List<Exchange> asked, double cpuBefore) {
         double cpu = cpuSeconds.getAsDouble() - cpuBefore;
-        double began = asked.stream().mapToDouble(Exchange::began).min().orElse(0);
+        double began = beginOf(asked);
         double ended = asked.stream().mapToDouble(Exchange::ended).max().orElse(0);
         String verdict;
         int faults = 0;

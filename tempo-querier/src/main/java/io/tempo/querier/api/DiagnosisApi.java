@@ -68,13 +68,17 @@ final class DiagnosisApi {
             throws ApiException, InterruptedException {
         Selection selection = selection(parameters, caller);
         Set<Incidents.Detail> details = details(parameters);
+        boolean isQuick = parameters.bool("quick", false);
         // Incidents have steps of their own, but a client should still learn of an invalid one.
         stepSeconds(parameters, selection);
         return answer(
                 parameters,
                 caller,
                 selection,
-                session -> Incidents.find(session, selection, details));
+                session ->
+                        isQuick
+                                ? Incidents.findQuickly(session, selection, details)
+                                : Incidents.find(session, selection, details));
     }
 
     /** A report with the one incident that has an id. */
@@ -161,13 +165,17 @@ final class DiagnosisApi {
         Selection baseline = baseline(parameters, current, caller);
         boolean withAttributes = parameters.bool("attributes", true);
         boolean withValues = parameters.bool("values", false);
+        boolean isQuick = parameters.bool("quick", false);
         return answer(
                 parameters,
                 caller,
                 current,
-                session ->
-                        Changes.between(session, current, baseline)
-                                .report(withAttributes, withValues));
+                session -> {
+                    Changes changes = Changes.between(session, current, baseline);
+                    return isQuick
+                            ? changes.quickReport()
+                            : changes.report(withAttributes, withValues);
+                });
     }
 
     ServiceMap map(Parameters parameters, Caller caller) throws ApiException, InterruptedException {

@@ -15,6 +15,7 @@ import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
 import io.tempo.querier.frontend.IndexKit;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.job.TraceColumns;
 
 import java.io.IOException;
@@ -39,6 +40,7 @@ public final class SpanSource {
     private long ids;
     private Random randomIds;
     private IndexKit kit;
+    private Consumer<Job> jobListener;
     private DiagnosisSession.Limits limits = DiagnosisSession.Limits.DEFAULT;
 
     /** The block of each span, by any number; null for one block without an index. */
@@ -191,6 +193,12 @@ public final class SpanSource {
         return this;
     }
 
+    /** Passes each job of the following questions to a listener, on any thread. */
+    SpanSource onJob(Consumer<Job> listener) {
+        jobListener = listener;
+        return this;
+    }
+
     /** A question to the traces. */
     public interface Question<T> {
         T of(DiagnosisSession session) throws InterruptedException;
@@ -218,6 +226,9 @@ public final class SpanSource {
             }
         }
 
+        if (jobListener != null) {
+            kit.onJob(jobListener);
+        }
         return kit.diagnose(
                 queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
     }

@@ -30,6 +30,7 @@ import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.SpanSource;
+import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.count.ListOrphans;
 import io.tempo.querier.diagnosis.count.ReadFragments;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
@@ -37,6 +38,7 @@ import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.population.Population;
 import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
@@ -269,6 +271,13 @@ final class HashRangesTest {
                         all.during(START + 1800, START + 2700),
                         all.during(START, START + 1799),
                         false));
+        Selection current = all.during(START + 1800, START + 2700);
+        Selection baseline = all.during(START + 600, START + 1799);
+        assertThat(
+                        Changes.within(Population.of(session, all, SECONDS), current, baseline)
+                                .quickReport())
+                .as("parts of one join")
+                .isEqualTo(Changes.between(session, current, baseline).quickReport());
         assertThat(session.unreadable()).isEmpty();
         return answers;
     }

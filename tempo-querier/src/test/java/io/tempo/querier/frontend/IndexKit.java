@@ -29,6 +29,7 @@ import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.Querier;
 import io.tempo.querier.ScanScheduler;
 import io.tempo.querier.TestQueriers;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobRunner;
 
@@ -42,6 +43,7 @@ import java.util.List;
 import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** Blocks with index files in memory, and query-frontends over them. */
@@ -117,6 +119,16 @@ public final class IndexKit {
 
     Server server(MemoryPool pool) {
         return new Server(pool.queries(), new ScanScheduler(pool, 2));
+    }
+
+    /** Passes each job that a querier gets to a listener. */
+    public void onJob(Consumer<Job> listener) {
+        wire =
+                querier ->
+                        (job, control) -> {
+                            listener.accept(job);
+                            return querier.run(job, control);
+                        };
     }
 
     /** Answers a request of the diagnosis with a server of its own. */

@@ -229,6 +229,15 @@ final class Browser implements AutoCloseable {
     }
 
     /**
+     * Counts the requests that the page has sent, answered or not, whose address or body has a
+     * text.
+     */
+    long countRequests(String text) {
+        String script = "return requests.texts.filter(one => one.includes(arguments[0])).length";
+        return (Long) driver.executeScript(script, text);
+    }
+
+    /**
      * Waits until the page has sent a request whose address or body has a text; it need not be
      * answered.
      */

@@ -43,6 +43,8 @@ class FilesTest {
             assertThat(new GZIPInputStream(new ByteArrayInputStream(packed.body())).readAllBytes())
                     .isEqualTo(plain.body());
 
+            // A browser has six connections to a server without HTTP/2.
+            assertThat(FILE.matcher(text(page)).results().count()).isBetween(2L, 6L);
             int beforeFirstPaint = 0;
             Matcher named = FILE.matcher(text(page));
             while (named.find()) {

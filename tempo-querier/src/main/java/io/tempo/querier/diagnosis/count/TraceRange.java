@@ -25,6 +25,21 @@ public record TraceRange(
         return new TraceRange(start, end, reachSeconds, share, onlyErrors);
     }
 
+    /** Returns a copy that looks at most so many seconds beyond its time range. */
+    public TraceRange reachingAtMost(long seconds) {
+        return new TraceRange(
+                startSecond, endSecond, Math.min(reachSeconds, seconds), share, onlyErrors);
+    }
+
+    /**
+     * Returns a copy that reads at most about {@code wanted} of the traces. The share is rounded up
+     * to a power of two, so that it stays the same while blocks are merged.
+     */
+    public TraceRange sampledAt(double wanted) {
+        double rounded = wanted >= 1 ? 1 : Math.scalb(2.0, Math.getExponent(wanted));
+        return withShare(Math.min(rounded, share));
+    }
+
     /** Returns a copy that reads another share of the traces. */
     public TraceRange withShare(double other) {
         return new TraceRange(startSecond, endSecond, reachSeconds, other, onlyErrors);

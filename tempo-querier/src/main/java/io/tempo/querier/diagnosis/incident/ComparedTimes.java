@@ -16,6 +16,12 @@ final class ComparedTimes {
 
     private static final int LEAST_BASELINE_STEPS = 6;
 
+    /** A test of a time range, in Unix seconds. */
+    @FunctionalInterface
+    interface BaselineTest {
+        boolean test(long start, long end) throws InterruptedException;
+    }
+
     private ComparedTimes() {}
 
     /**
@@ -23,8 +29,12 @@ final class ComparedTimes {
      * baseline. An incident of more than four steps loses its first and last step, which it covers
      * only in part. The baseline avoids earlier incidents, since the recovery from one would look
      * like a change.
+     *
+     * @param isTooLong tells whether a baseline has more traces than a comparison needs
      */
-    static Comparison of(DetectedIncident detected, List<DetectedIncident> detections) {
+    static Comparison of(
+            DetectedIncident detected, List<DetectedIncident> detections, BaselineTest isTooLong)
+            throws InterruptedException {
         int stepSeconds = detected.series().grid().stepSeconds();
         long length = detected.end() - detected.start();
         long margin = length > 4L * stepSeconds ? stepSeconds : 0;
@@ -36,6 +46,10 @@ final class ComparedTimes {
         long earliest = detected.start() - (long) TimeGrid.USUAL * stepSeconds;
         long least = (long) LEAST_BASELINE_STEPS * stepSeconds;
         long to = detected.start();
+        // Halving keeps the length the same while compaction changes the estimate of the traces.
+        while (wanted >= 2 * least && isTooLong.test(Math.max(0, to - wanted), to)) {
+            wanted /= 2;
+        }
         long from = to - wanted;
         List<DetectedIncident> ended =
                 detections.stream()

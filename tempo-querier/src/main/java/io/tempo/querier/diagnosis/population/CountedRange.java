@@ -169,13 +169,7 @@ public final class CountedRange {
         List<SourceFragments> all = session.queries().sources();
         TraceRange extent =
                 new TraceRange(selection.startSeconds(), selection.endSeconds(), 0, 1, false);
-        long reach = REACHES.getLast();
-        for (long longer : REACHES.reversed()) {
-            reach =
-                    traces(all, extent, longer) - traces(all, extent, 0) <= NEAR_TRACES
-                            ? longer
-                            : reach;
-        }
+        long reach = reachOf(all, extent);
         List<SourceFragments> sources = near(all, extent, reach);
         long limit = session.limits().traces() / (selection.isEverything() ? 1 : 2);
         boolean isLong = sampleLimit.isForced() || isLong(sources, extent, limit);
@@ -212,6 +206,18 @@ public final class CountedRange {
                         ? JoinGroups.of(session, sources, planned)
                         : JoinGroups.ONE;
         return session.shared(new CountedRange(session, sources, planned, groups));
+    }
+
+    /** Returns the one of {@link #REACHES} that applies to a time range. */
+    static long reachOf(List<SourceFragments> all, TraceRange extent) {
+        long reach = REACHES.getLast();
+        for (long longer : REACHES.reversed()) {
+            reach =
+                    traces(all, extent, longer) - traces(all, extent, 0) <= NEAR_TRACES
+                            ? longer
+                            : reach;
+        }
+        return reach;
     }
 
     /**
@@ -616,12 +622,10 @@ public final class CountedRange {
      */
     JoinedSplitTraces joined() throws InterruptedException {
         if (joined == null) {
-            boolean areBlocks =
-                    sources.stream().allMatch(source -> source.source().block().isPresent());
             SharedJoins.Joining<JoinedSplitTraces> joining =
                     () -> JoinedSplitTraces.read(session, this);
             joined =
-                    listed == null && (areBlocks || session.sharesJoins())
+                    listed == null && sharesJoin()
                             ? session.queries()
                                     .joins()
                                     .get(
@@ -638,6 +642,11 @@ public final class CountedRange {
             session.keepJoin(joined.memoryBytes());
         }
         return joined;
+    }
+
+    /** Returns whether other requests for the same time range get the same {@link #joined}. */
+    boolean sharesJoin() {
+        return session.sharesJoins() || sources.stream().allMatch(CountedRange::isBlock);
     }
 
     /**

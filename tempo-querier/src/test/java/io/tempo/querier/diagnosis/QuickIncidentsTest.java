@@ -1,0 +1,194 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.SpanSource.Call.client;
+import static io.tempo.querier.diagnosis.SpanSource.Call.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.count.ListOrphans;
+import io.tempo.querier.diagnosis.incident.IncidentReport;
+import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
+import io.tempo.querier.diagnosis.incident.Incidents;
+import io.tempo.querier.diagnosis.population.DiagnosisSession;
+import io.tempo.querier.diagnosis.population.DiagnosisSession.Limits;
+import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.job.RowsTask;
+import io.tempo.querier.job.Task;
+
+import org.junit.jupiter.api.Test;
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+
+/** What the pages Search and Changes ask for first: its work, and what it leaves out. */
+class QuickIncidentsTest {
+
+    private static final long START = 36_000;
+    private static final int MINUTES = 12;
+    private static final Selection PAGE = Selection.of("", START, START + 60 * MINUTES - 1);
+    private static final Instant NOW = Instant.ofEpochSecond(PAGE.endSeconds() + 1);
+    private static final Set<Incidents.Detail> CHANGES = Set.of(Incidents.Detail.CHANGES);
+
+    /** Baselines have at most 300 traces, and samples of series at least 24. */
+    private static final Limits BUSY = new Limits(24_000, 10_000, 2_000);
+
+    /** The jobs of one round share their task. */
+    private final Set<Task<?>> rounds = Collections.synchronizedSet(Sets.newIdentityHashSet());
+
+    /**
+     * A hundred orders a minute, in two blocks. Half fail in the given minutes, all in one zone.
+     */
+    private SpanSource orders(int firstFailing, int lastFailing) {
+        Random random = new Random(1);
+        SpanSource source = new SpanSource().withRandomIds(random).within(BUSY);
+        for (int minute = 0; minute < MINUTES; minute++) {
+            boolean fails = minute >= firstFailing && minute <= lastFailing;
+            source.add(START + 60L * minute, 50, order("zone-0", fails ? "sold out" : ""))
+                    .add(START + 60L * minute, 50, order("zone-1", ""));
+        }
+        return source.inBlocks(_ -> random.nextInt(8) == 0 ? 1 : 0)
+                .onJob(job -> rounds.add(job.task()));
+    }
+
+    private static Call order(String zone, String error) {
+        String passedOn = error.isEmpty() ? "" : "500";
+        Call stock = server("stock", 1).named("check").failing(error).with("zone", zone);
+        return server("web", 1, client("web", 1, stock).failing(passedOn)).failing(passedOn);
+    }
+
+    private static IncidentReport quick(DiagnosisSession session, Selection selection)
+            throws InterruptedException {
+        return Incidents.findQuickly(session, selection, CHANGES);
+    }
+
+    private long joins() {
+        return rounds.stream()
+                .filter(
+                        one ->
+                                one instanceof RowsTask rows
+                                        && rows.question() instanceof ListOrphans)
+                .count();
+    }
+
+    @Test
+    void thePageChangesTakesOneJoinAndFewRoundsOfJobs() throws Exception {
+        SpanSource source = orders(9, MINUTES);
+
+        IncidentReport quick =
+                source.ask(
+                        NOW,
+                        session -> {
+                            Requests.count(session, PAGE, 10);
+                            return quick(session, PAGE);
+                        });
+
+        assertThat(joins()).isOne();
+        assertThat(rounds).hasSizeLessThanOrEqualTo(13);
+        IncidentReport full = source.ask(NOW, session -> Incidents.find(session, PAGE, CHANGES));
+        assertThat(quick.incidents()).hasSize(1).isEqualTo(full.incidents());
+        assertThat(quick.changes())
+                .usingRecursiveComparison()
+                .ignoringFields("findings.shared", "values", "attributesOmitted")
+                .isEqualTo(full.changes());
+
+        assertThat(quick.changes().attributesOmitted()).isTrue();
+        assertThat(full.changes().attributesOmitted()).isFalse();
+        assertThat(full.changes().values()).isNotEmpty();
+        ChangeReport.Finding finding = full.changes().findings().getFirst();
+        assertThat(finding.shared().getFirst().values().getFirst().value()).isEqualTo("zone-0");
+    }
+
+    @Test
+    void thePageSearchAddsNoJoinForItsIncidents() throws Exception {
+        orders(9, MINUTES)
+                .ask(
+                        NOW,
+                        session -> {
+                            Requests.count(session, PAGE, 10);
+                            return Incidents.findQuickly(session, PAGE, Set.of());
+                        });
+
+        assertThat(joins()).isOne();
+        assertThat(rounds).hasSizeLessThanOrEqualTo(7);
+    }
+
+    @Test
+    void aBusyBaselineIsShortenedUnlessAFilterMaySelectFewOfItsTraces() throws Exception {
+        SpanSource source = orders(9, MINUTES);
+
+        assertThat(baselineSeconds(source, PAGE)).isEqualTo(75);
+        assertThat(baselineSeconds(source, PAGE.withQuery("{ name = `check` }"))).isEqualTo(1200);
+        assertThat(baselineSeconds(source.within(Limits.DEFAULT), PAGE)).isEqualTo(1200);
+    }
+
+    private static long baselineSeconds(SpanSource source, Selection selection) throws Exception {
+        IncidentReport.Comparison times =
+                source.ask(NOW, session -> Incidents.find(session, selection, Set.of()))
+                        .incidents()
+                        .getFirst()
+                        .compared();
+        return times.baselineEnd() - times.baselineStart() + 1;
+    }
+
+    @Test
+    void anEndedIncidentHasTheSameFiguresInEveryRange() throws Exception {
+        SpanSource source = orders(5, 6);
+        IncidentReport whole = source.ask(NOW, session -> quick(session, PAGE));
+        Selection late = PAGE.during(START + 390, PAGE.endSeconds());
+
+        IncidentReport cut = source.ask(NOW, session -> quick(session, late));
+        assertThat(cut).isEqualTo(whole);
+        assertThat(source.ask(NOW, session -> Incidents.find(session, late, Set.of())).incidents())
+                .isEqualTo(whole.incidents())
+                .singleElement()
+                .extracting(Incident::time)
+                .matches(time -> !time.ongoing());
+    }
+
+    @Test
+    void aSearchInASampleOfTheFiltersTracesSaysSo() throws Exception {
+        SpanSource source = orders(9, MINUTES);
+        Selection broad = PAGE.withQuery("{ name = `check` }");
+
+        IncidentReport quick = source.ask(NOW, session -> quick(session, broad));
+        IncidentReport full = source.ask(NOW, session -> Incidents.find(session, broad, Set.of()));
+
+        assertThat(quick.warnings())
+                .singleElement()
+                .asString()
+                .contains("a small one may be missing");
+        assertThat(full.warnings()).isEmpty();
+        assertThat(quick.incidents()).hasSize(1).isEqualTo(full.incidents());
+    }
+
+    @Test
+    void anIncidentThatTheSampleShowsHasTheFiguresOfAllTraces() throws Exception {
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        for (int minute = 0; minute < MINUTES; minute++) {
+            // The errors move from one zone to the other, so their total does not change.
+            boolean hasMoved = minute >= 8;
+            for (String zone : List.of("zone-0", "zone-1")) {
+                boolean fails = zone.equals("zone-0") == hasMoved;
+                source.add(START + 60L * minute, 40, order(zone, fails ? "sold out" : ""))
+                        .add(START + 60L * minute, 60, order(zone, ""));
+            }
+        }
+        source.inBlocks(_ -> 0).within(new Limits(400_000, 10_000, 2_000));
+        Selection zone = PAGE.withQuery("{ span.zone = `zone-0` }");
+
+        IncidentReport quick =
+                source.ask(NOW, session -> Incidents.findQuickly(session, zone, Set.of()));
+
+        assertThat(quick.incidents()).hasSize(1);
+        assertThat(quick.warnings()).isEmpty();
+        assertThat(quick)
+                .isEqualTo(source.ask(NOW, session -> Incidents.find(session, zone, Set.of())));
+    }
+}

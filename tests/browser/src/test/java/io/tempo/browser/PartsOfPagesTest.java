@@ -1,0 +1,132 @@
+package io.tempo.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.testing.FullSuite;
+import io.tempo.core.testing.Traces;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/** Each part of a page is requested once, and is shown when it arrives. */
+@ExtendWith(ShopInBrowser.class)
+@FullSuite
+class PartsOfPagesTest {
+    private static final long NOW_MILLIS = System.currentTimeMillis() / 1000 * 1000 - 60_000;
+
+    /**
+     * Stops the clock and the polls, makes the server look busy, and holds the responses to the
+     * addresses that match a pattern until {@code release} or {@code fail} is called.
+     */
+    private static final String HOLD =
+            """
+            const [now, held] = [%d, /%s/];
+            const [plain, later] = [window.fetch, window.setTimeout];
+            Date.now = () => now;
+            window.setTimeout = (task, millis) => (millis >= 3000 ? 0 : later(task, millis));
+            let gate = new Promise((resolve, reject) => {
+              window.release = resolve;
+              window.fail = () => { reject(new Error('lost')); gate = undefined; };
+            });
+            window.fetch = async (address, options) => {
+              const response = await plain(address, options);
+              if (held.test(address)) await gate;
+              return address.includes('api/settled')
+                ? Response.json({ busy: true, endUnixMs: now - 10000 })
+                : response;
+            };
+            """;
+
+    private static final String NO_ATTRIBUTE = "No attribute sets the two sides apart";
+
+    private static RunningTempo tempo;
+
+    @BeforeAll
+    static void send(@TempDir Path data) throws Exception {
+        tempo = new RunningTempo(data);
+        Shop shop = new Shop(1);
+        for (int age = 200; age < 290_000; age += 200) {
+            Shop.Made root = shop.root("web", "GET /", (NOW_MILLIS - age) * 1_000_000, 10);
+            boolean fails = age < 80_000 && age % 400 == 0;
+            root.with(Traces.attribute("zone", fails ? "zone-0" : "zone-1"));
+            if (fails) {
+                root.fail("disk full", null);
+            }
+            root.finish();
+        }
+        tempo.send(shop.request());
+    }
+
+    @AfterAll
+    static void stop() {
+        if (tempo != null) {
+            tempo.close();
+        }
+    }
+
+    @Test
+    void searchShowsItsChartAndIncidentsBeforeItsListAndAsksForEachOnce(Browser browser) {
+        open(browser, "Search", "Querier.Search");
+        browser.see(".heat", "");
+        browser.see(".incident", "disk full");
+        assertThat(browser.count(".found")).isZero();
+
+        browser.run("release()");
+        browser.see(".summary", "Show traces still arriving");
+        assertAskedOnce(browser, "/Search", "api/settled", "api/requests", "api/incidents");
+    }
+
+    @Test
+    void searchShowsItsListBeforeItsCounts(Browser browser) {
+        open(browser, "Search", "api.(requests|incidents|metrics)");
+        browser.see(".found", "GET /");
+        browser.see(".durations", "Counting");
+        browser.see(".incidents", "Looking for incidents");
+    }
+
+    @Test
+    void changesShowsItsFindingsFirstAndThenLoadsTheirAttributes(Browser browser) {
+        open(browser, "Changes", "api.(changes|requests|metrics)");
+        browser.see(".findings", "disk full");
+        assertThat(browser.see(".attributes", "Comparing the attributes").getText())
+                .doesNotContain(NO_ATTRIBUTE);
+
+        browser.run("release()");
+        browser.see(".findings .shared", "zone = zone-0");
+        browser.see(".differences", "zone-0");
+        assertAskedOnce(browser, "api/settled", "api/requests", "api/incidents", "api/changes");
+    }
+
+    @Test
+    void attributesThatFailLeaveTheFindingsAndAreRepeatedAlone(Browser browser) {
+        open(browser, "Changes", "api.changes");
+        browser.awaitAnswer("api/changes");
+        browser.run("fail()");
+        assertThat(browser.see(".attributes", "The attributes were not compared").getText())
+                .doesNotContain(NO_ATTRIBUTE);
+        browser.see(".findings", "disk full");
+
+        browser.click(".attributes button", "Try again");
+        browser.see(".differences", "zone-0");
+        assertAskedOnce(browser, "api/incidents");
+    }
+
+    private static void assertAskedOnce(Browser browser, String... requests) {
+        browser.awaitIdle();
+        assertThat(List.of(requests))
+                .allSatisfy(one -> assertThat(browser.countRequests(one)).as(one).isOne());
+    }
+
+    private static void open(Browser browser, String page, String held) {
+        browser.open(tempo.address("/ui/?p=status&since=5m"));
+        browser.awaitIdle();
+        browser.run("requests.texts = [];" + HOLD.formatted(NOW_MILLIS, held));
+        browser.click("nav a", page);
+    }
+}
