@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Counts of traces, requests, errors or spans over time, with one {@link Tally} for each {@link
@@ -31,16 +32,34 @@ public final class CountTable {
      */
     private static final int MAX_STRATA = 5_000;
 
+    private static final int MIN_STRATA = 200;
     private static final int STRATUM_BYTES = 400;
+
+    /** A count, in an array that may be half empty. */
+    private static final int STEP_BYTES = 2 * Long.BYTES;
 
     private final Map<Stratum, Tally> tallies = new LinkedHashMap<>();
     private final Multiset<Stratum.Kind> kinds = HashMultiset.create();
     private final Multiset<Stratum> messages = HashMultiset.create();
     private final CountPlan plan;
+    private final int maxStrata;
 
     /** Creates an empty table. */
     public CountTable(CountPlan plan) {
+        this(plan, Long.MAX_VALUE);
+    }
+
+    /**
+     * Creates an empty table that keeps fewer groups apart if they might exceed {@code maxBytes}.
+     */
+    public CountTable(CountPlan plan, long maxBytes) {
         this.plan = plan;
+        long named =
+                Stream.of(Stratum.Kind.ERROR, Stratum.Kind.ENTRY, Stratum.Kind.INNER)
+                        .filter(plan::counts)
+                        .count();
+        long each = STRATUM_BYTES + STEP_BYTES * plan.steps();
+        maxStrata = Math.clamp(maxBytes / Math.max(1, named * each), MIN_STRATA, MAX_STRATA);
     }
 
     /** Returns what this table counts, in which time range and in which steps. */
@@ -123,8 +142,8 @@ public final class CountTable {
         }
         Stratum kept = stratum;
         int strata = kinds.count(stratum.kind());
-        if (strata >= MAX_STRATA) {
-            kept = stratum.withAnyOperation(strata < 2 * MAX_STRATA ? stratum.service() : "");
+        if (strata >= maxStrata) {
+            kept = stratum.withAnyOperation(strata < 2 * maxStrata ? stratum.service() : "");
         } else if (stratum.message() != 0) {
             Stratum any = stratum.withAnyMessage();
             kept = messages.count(any) < MAX_MESSAGES && messages.add(any) ? stratum : any;

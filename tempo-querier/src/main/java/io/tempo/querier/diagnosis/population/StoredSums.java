@@ -44,7 +44,7 @@ final class StoredSums {
 
     /** Returns the counts of a plan to the second, with a job for each block. */
     CountTable exactCounts(CountPlan plan) throws InterruptedException {
-        CountTable all = new CountTable(plan);
+        CountTable all = new CountTable(plan, session.countBudget());
         addExactly(plan, all);
         session.keep(all.memoryBytes());
         return all;
@@ -55,7 +55,7 @@ final class StoredSums {
      * but a count can be in a step that is too early by less than a day file's step.
      */
     CountTable summedCounts(CountPlan plan) throws InterruptedException {
-        CountTable all = new CountTable(plan);
+        CountTable all = new CountTable(plan, session.countBudget());
         for (CountPlan stored : List.of(SummedRows.REQUEST_PLAN, SummedRows.SPAN_PLAN)) {
             if (!Collections.disjoint(stored.kinds(), plan.kinds())) {
                 addSummed(stored, all);
