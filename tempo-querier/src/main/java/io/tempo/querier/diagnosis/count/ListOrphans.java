@@ -1,11 +1,13 @@
 package io.tempo.querier.diagnosis.count;
 
 import io.tempo.core.index.tracerows.BoundarySpan;
+import io.tempo.core.index.tracerows.PackedColumns;
 import io.tempo.core.index.tracerows.TraceRows;
 import io.tempo.core.traceql.SpanKind;
 
 import java.io.IOException;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 
 /**
  * A query that lists the orphans: spans whose parent is not in the same block or segment. This
@@ -34,6 +36,11 @@ public record ListOrphans(TraceRange extent, boolean withRoots) implements RowsQ
      * otherwise 0.
      */
     static final int ID = 5;
+
+    /** Returns how many orphans of a result list have errors in their block. */
+    public static long countFailing(PackedColumns list) {
+        return IntStream.range(0, list.rows()).map(row -> list.getInt(HAS_ERRORS, row)).sum();
+    }
 
     @Override
     public void answer(CountedRowGroup source, RowsResult.Builder answer) throws IOException {

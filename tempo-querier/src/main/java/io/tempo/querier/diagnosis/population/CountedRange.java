@@ -78,6 +78,9 @@ public final class CountedRange {
      */
     private static final long BYTES_PER_ORPHAN = 120;
 
+    /** What such a span adds if its trace has errors, whose rows have messages and types. */
+    private static final long BYTES_PER_FAILING_ORPHAN = 360;
+
     /**
      * How often one request may have to put together traces from several blocks: for the current
      * time range, for the baseline, and once more to count calls. Each time gets an equal share of
@@ -571,11 +574,26 @@ public final class CountedRange {
         JoinQuery.Reducer<FindSplitTraces.Result> reducer =
                 new FindSplitTraces(query, fitting).begin();
         long[] bytes = {0};
-        ask(query, true, (_, answer) -> session.holdJoin(bytes[0] += reducer.add(0, 0, answer)));
+        long[] failing = {0};
+        ask(
+                query,
+                true,
+                (_, answer) -> {
+                    failing[0] += ListOrphans.countFailing(answer.list());
+                    session.holdJoin(bytes[0] += reducer.add(0, 0, answer));
+                });
         FindSplitTraces.Result found = reducer.finish();
+        long needed = BYTES_PER_ORPHAN * found.rows() + BYTES_PER_FAILING_ORPHAN * failing[0];
+        double excess =
+                Math.max(
+                        (double) found.rows() / (double) fitting,
+                        (double) (JOINS_PER_REQUEST * needed)
+                                / (double) session.queries().maxJoinBytes());
         listed =
-                found.orphans().map(all -> new Listed(query.extent(), all, List.of())).orElse(null);
-        return (double) found.rows() / (double) fitting;
+                excess > 1
+                        ? null
+                        : new Listed(query.extent(), found.orphans().orElseThrow(), List.of());
+        return excess;
     }
 
     /** As {@link #listHere}. Only Bloom filters and keys stay here, so more orphans fit in all. */
