@@ -71,8 +71,7 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
       : opensOnIncident && incidents[0]
         ? { ...address, ...comparing(incidents[0]) }
         : address;
-  const waits =
-    (isFitting && !view.basestart) || (opensOnIncident && (found.running || found.failure === CANCELLED));
+  const waits = (isFitting && !view.basestart) || (opensOnIncident && (found.running || found.failure === CANCELLED));
   // When the clock moves the range, the comparison follows once its incidents are known.
   const compared = (opensOnIncident && found.value?.range) || range;
   const sides = waits ? undefined : sidesOf(view, compared);
@@ -81,8 +80,7 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
       sides && {
         sides,
         changes:
-          (opensOnIncident && found.value?.query === query && found.value.changes) ||
-          (await changesOf(sides, signal)),
+          (opensOnIncident && found.value?.query === query && found.value.changes) || (await changesOf(sides, signal)),
       },
     [JSON.stringify(sides), compared],
   );
