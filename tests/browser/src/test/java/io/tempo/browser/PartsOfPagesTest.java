@@ -22,11 +22,11 @@ class PartsOfPagesTest {
 
     /**
      * Stops the clock and the polls, makes the server look busy, and holds the responses to the
-     * addresses that match a pattern until {@code release} or {@code fail} is called.
+     * addresses that match {@code held} until {@code release} or {@code fail} is called.
      */
     private static final String HOLD =
             """
-            const [now, held] = [%d, /%s/];
+            requests.texts = [];
             const [plain, later] = [window.fetch, window.setTimeout];
             Date.now = () => now;
             window.setTimeout = (task, millis) => (millis >= 3000 ? 0 : later(task, millis));
@@ -126,7 +126,7 @@ class PartsOfPagesTest {
     private static void open(Browser browser, String page, String held) {
         browser.open(tempo.address("/ui/?p=status&since=5m"));
         browser.awaitIdle();
-        browser.run("requests.texts = [];" + HOLD.formatted(NOW_MILLIS, held));
+        browser.run("const [now, held] = [%d, /%s/];".formatted(NOW_MILLIS, held) + HOLD);
         browser.click("nav a", page);
     }
 }
