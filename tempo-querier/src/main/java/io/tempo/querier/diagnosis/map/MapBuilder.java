@@ -77,11 +77,18 @@ public final class MapBuilder {
                     Node.serviceId(service),
                     requests.get(service).rounded(),
                     failed.get(service).rounded());
-            if (!population.isCertain() || requests.get(service).isEstimate()) {
+            if (population.marked().spans(requests.get(service)).isEstimate()) {
                 estimated.add(Node.serviceId(service));
             }
         }
         List<CallGroup> calls = CallGroup.of(counts);
+        if (calls.stream().anyMatch(CallGroup::isFolded)) {
+            source.warn(
+                    "There are thousands of databases or external servers, so rare ones are counted"
+                            + " together as "
+                            + CallCounts.OTHER_TARGETS
+                            + ".");
+        }
         if (!population.isExact() && traces.isEverything()) {
             addRare(calls);
         }

@@ -78,6 +78,9 @@ public final class CountedRange {
      */
     private static final long BYTES_PER_ORPHAN = 120;
 
+    /** What such a span adds if its trace has errors, whose rows have messages and types. */
+    private static final long BYTES_PER_FAILING_ORPHAN = 360;
+
     /**
      * How often one request may have to put together traces from several blocks: for the current
      * time range, for the baseline, and once more to count calls. Each time gets an equal share of
@@ -169,13 +172,7 @@ public final class CountedRange {
         List<SourceFragments> all = session.queries().sources();
         TraceRange extent =
                 new TraceRange(selection.startSeconds(), selection.endSeconds(), 0, 1, false);
-        long reach = REACHES.getLast();
-        for (long longer : REACHES.reversed()) {
-            reach =
-                    traces(all, extent, longer) - traces(all, extent, 0) <= NEAR_TRACES
-                            ? longer
-                            : reach;
-        }
+        long reach = reachOf(all, extent);
         List<SourceFragments> sources = near(all, extent, reach);
         long limit = session.limits().traces() / (selection.isEverything() ? 1 : 2);
         boolean isLong = sampleLimit.isForced() || isLong(sources, extent, limit);
@@ -212,6 +209,18 @@ public final class CountedRange {
                         ? JoinGroups.of(session, sources, planned)
                         : JoinGroups.ONE;
         return session.shared(new CountedRange(session, sources, planned, groups));
+    }
+
+    /** Returns the one of {@link #REACHES} that applies to a time range. */
+    static long reachOf(List<SourceFragments> all, TraceRange extent) {
+        long reach = REACHES.getLast();
+        for (long longer : REACHES.reversed()) {
+            reach =
+                    traces(all, extent, longer) - traces(all, extent, 0) <= NEAR_TRACES
+                            ? longer
+                            : reach;
+        }
+        return reach;
     }
 
     /**
@@ -565,11 +574,26 @@ public final class CountedRange {
         JoinQuery.Reducer<FindSplitTraces.Result> reducer =
                 new FindSplitTraces(query, fitting).begin();
         long[] bytes = {0};
-        ask(query, true, (_, answer) -> session.holdJoin(bytes[0] += reducer.add(0, 0, answer)));
+        long[] failing = {0};
+        ask(
+                query,
+                true,
+                (_, answer) -> {
+                    failing[0] += ListOrphans.countFailing(answer.list());
+                    session.holdJoin(bytes[0] += reducer.add(0, 0, answer));
+                });
         FindSplitTraces.Result found = reducer.finish();
+        long needed = BYTES_PER_ORPHAN * found.rows() + BYTES_PER_FAILING_ORPHAN * failing[0];
+        double excess =
+                Math.max(
+                        (double) found.rows() / (double) fitting,
+                        (double) (JOINS_PER_REQUEST * needed)
+                                / (double) session.queries().maxJoinBytes());
         listed =
-                found.orphans().map(all -> new Listed(query.extent(), all, List.of())).orElse(null);
-        return (double) found.rows() / (double) fitting;
+                excess > 1
+                        ? null
+                        : new Listed(query.extent(), found.orphans().orElseThrow(), List.of());
+        return excess;
     }
 
     /** As {@link #listHere}. Only Bloom filters and keys stay here, so more orphans fit in all. */
@@ -616,12 +640,10 @@ public final class CountedRange {
      */
     JoinedSplitTraces joined() throws InterruptedException {
         if (joined == null) {
-            boolean areBlocks =
-                    sources.stream().allMatch(source -> source.source().block().isPresent());
             SharedJoins.Joining<JoinedSplitTraces> joining =
                     () -> JoinedSplitTraces.read(session, this);
             joined =
-                    listed == null && (areBlocks || session.sharesJoins())
+                    listed == null && sharesJoin()
                             ? session.queries()
                                     .joins()
                                     .get(
@@ -638,6 +660,11 @@ public final class CountedRange {
             session.keepJoin(joined.memoryBytes());
         }
         return joined;
+    }
+
+    /** Returns whether other requests for the same time range get the same {@link #joined}. */
+    boolean sharesJoin() {
+        return session.sharesJoins() || sources.stream().allMatch(CountedRange::isBlock);
     }
 
     /**
