@@ -32,11 +32,15 @@ class SmallMemoryTest {
 
     /** The frequent error comes last, when the budget is already used up. */
     private static SpanSource rareErrorsAndAnOutage() {
-        SpanSource source = new SpanSource().withAnswerBytes(2 << 20);
+        SpanSource source = new SpanSource().withAnswerBytes(4 << 20);
         for (int job = 0; job < RARE; job++) {
             source.add(1000, 1, server("jobs", 1).named(word(job)).failing("broken"));
         }
-        return source.add(1100, 200, server("fraud", 1).failing("no model"));
+        return source.add(1100, 200, server("fraud", 1).failing("no model"))
+                .inBlocks(
+                        one ->
+                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                        / 100_000_000_000L);
     }
 
     @Test

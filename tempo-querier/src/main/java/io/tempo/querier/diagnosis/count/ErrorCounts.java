@@ -13,6 +13,7 @@ import io.tempo.core.counts.Stratum;
 import io.tempo.core.counts.Tally;
 import io.tempo.core.index.tracerows.ErrorRow;
 import io.tempo.core.jobs.RowsMessages;
+import io.tempo.core.search.TraceOrder;
 import io.tempo.core.tempopb.TraceCause;
 
 import java.util.ArrayList;
@@ -45,6 +46,9 @@ public final class ErrorCounts {
     /** When errors are folded, a request that one has failed counts as this many other requests. */
     private static final int FAILURE_WEIGHT = 100;
 
+    private static final int ADMISSION_FACTOR = 4;
+    private static final int HARM_SLOTS = 1 << 15;
+
     private static final ErrorKey ALL_OTHERS = othersOf("");
 
     private static final int KEY_BYTES = 300;
@@ -75,6 +79,13 @@ public final class ErrorCounts {
     private final long maxBytes;
     private FoldedErrors folded = new FoldedErrors();
     private long tallyBytes;
+
+    /** The greatest harm of an error that was evicted; 0 until the budget is first used up. */
+    private double evictedHarm;
+
+    /** The harm that was folded since the last eviction, by the hash of the error. */
+    private float[] foldedHarm;
+
     private long traces;
 
     /**
@@ -111,14 +122,17 @@ public final class ErrorCounts {
             if (!plan.covers(error.second()) || (seen != null && !seen.add(key))) {
                 continue;
             }
-            if (seen != null && !seen.add(key.withOtherMessages())) {
+            if (withDetails && seen != null && !seen.add(key.withOtherMessages())) {
                 addRepeated(key.withOtherMessages());
             }
             first = first == null ? error : first;
             boolean lacksCallee = error.has(Verdict.Trait.LACKS_CALLEE);
             allLackCallees &= lacksCallee;
             double weight = stored * error.adjustedCount();
-            ErrorTally tally = tally(new Key(key, lacksCallee), error.type().fields());
+            boolean failed = error.has(Verdict.Trait.CAUSE) && trace.outcome() == Outcome.FAILED;
+            Key own = new Key(key, lacksCallee);
+            Key admitted = admit(own, harmOf(weight, failed ? weight : 0));
+            ErrorTally tally = tally(admitted, error.type().fields());
             tallyBytes -= tally.memoryBytes();
             tally.add(
                     trace,
@@ -127,7 +141,11 @@ public final class ErrorCounts {
                     weight == 1 && trace.isSure(),
                     (int) plan.stepOf(error.second()));
             if (withDetails) {
-                tally.addDetails(trace, error, stored);
+                if (admitted.equals(own) || tally.examples().isEmpty()) {
+                    tally.addDetails(trace, error, stored);
+                } else {
+                    tally.omitDetails();
+                }
                 for (ErrorKey call : error.type().chain()) {
                     addTo(passedOn, call, weight);
                 }
@@ -136,35 +154,88 @@ public final class ErrorCounts {
             shrinkIfFull();
         }
         if (first != null) {
-            double weight = stored * first.adjustedCount();
-            traces++;
-            totals.merge(
-                    trace.outcome(), Count.of(weight, weight == 1 && trace.isSure()), Count::plus);
-            if (allLackCallees) {
+            double weight = addToTotals(trace, first, stored);
+            if (allLackCallees && withDetails) {
                 addTo(withoutCallees, first.type().key(), weight);
             }
         }
     }
 
+    /** Counts a trace only in the totals, if one of its errors lies in the plan's time range. */
+    void addToTotals(CountedTrace trace, List<ErrorRow> errors, double stored, CountPlan plan) {
+        for (ErrorRow error : errors) {
+            if (plan.covers(error.second())) {
+                addToTotals(trace, error, stored);
+                return;
+            }
+        }
+    }
+
+    private double addToTotals(CountedTrace trace, ErrorRow first, double stored) {
+        double weight = stored * first.adjustedCount();
+        traces++;
+        totals.merge(trace.outcome(), Count.of(weight, weight == 1 && trace.isSure()), Count::plus);
+        return weight;
+    }
+
+    /** Each map of keys gets a tenth of the budget. If it is full, its lighter half is dropped. */
     private void addTo(Map<ErrorKey, Double> sums, ErrorKey key, double weight) {
-        if (hasRoom(sums.keySet(), key)) {
-            sums.merge(key, weight, Double::sum);
+        sums.merge(key, weight, Double::sum);
+        if (isFull(sums.keySet())) {
+            List<Map.Entry<ErrorKey, Double>> sorted = new ArrayList<>(sums.entrySet());
+            sorted.sort(Map.Entry.comparingByValue());
+            for (ErrorKey light :
+                    sorted.stream().limit(sorted.size() / 2).map(Map.Entry::getKey).toList()) {
+                sums.remove(light);
+                folded.add(light);
+            }
         }
     }
 
     private void addRepeated(ErrorKey key) {
-        if (hasRoom(repeated, key)) {
+        if (!isFull(repeated)) {
             repeated.add(key);
+        } else if (!repeated.contains(key)) {
+            folded.add(key);
         }
     }
 
-    /** Each set of keys gets a tenth of the budget. An error that does not fit counts as folded. */
-    private boolean hasRoom(Set<ErrorKey> keys, ErrorKey key) {
-        if ((long) KEY_BYTES * keys.size() < maxBytes / 10 || keys.contains(key)) {
-            return true;
+    private boolean isFull(Set<ErrorKey> keys) {
+        return (long) KEY_BYTES * keys.size() > maxBytes / 10;
+    }
+
+    private static double harmOf(ErrorTally tally) {
+        return harmOf(tally.requests().value(), tally.requests(Outcome.FAILED).value());
+    }
+
+    private static double harmOf(double requests, double failed) {
+        return requests + FAILURE_WEIGHT * failed;
+    }
+
+    /**
+     * Returns the key under which to count an error. Once the budget was used up, a new error gets
+     * an entry only when it has done clearly more harm than those that were evicted. Otherwise most
+     * of the time would go into entries that are evicted again.
+     */
+    private Key admit(Key key, double harm) {
+        if (evictedHarm == 0 || tallies.containsKey(key) || outweighsEvicted(key.error, harm)) {
+            return key;
         }
-        folded.add(key);
-        return false;
+        Key target = new Key(key.error.withOtherMessages(), false);
+        folded.add(key.error);
+        folded.add(target.error);
+        if (!tallies.containsKey(target) && !outweighsEvicted(target.error, harm)) {
+            target = new Key(othersOf(key.error.service()), false);
+            target = tallies.containsKey(target) ? target : new Key(ALL_OTHERS, false);
+            folded.add(target.error);
+        }
+        return target;
+    }
+
+    private boolean outweighsEvicted(ErrorKey error, double harm) {
+        int slot = (int) TraceOrder.mix(ListMatchingTraces.hashOf(error)) & (HARM_SLOTS - 1);
+        foldedHarm[slot] += (float) harm;
+        return foldedHarm[slot] > ADMISSION_FACTOR * evictedHarm;
     }
 
     private ErrorTally tally(Key key, TraceCause fields) {
@@ -177,18 +248,22 @@ public final class ErrorCounts {
         return tally;
     }
 
-    private void add(Key key, ErrorTally more, Expansion expansion) {
+    private void add(Key key, ErrorTally more, Expansion expansion, boolean withDetails) {
         ErrorTally tally = tally(key, more.fields());
         tallyBytes -= tally.memoryBytes();
-        tally.add(more, expansion);
+        tally.add(more, expansion, withDetails || tally.examples().isEmpty());
         tallyBytes += tally.memoryBytes();
     }
 
-    /** Frees about a quarter of the budget if it is used up, so that this is rarely needed. */
+    /** Frees about half of the budget if it is used up, so that this is rarely needed. */
     private void shrinkIfFull() {
-        for (long kept = maxBytes * 3 / 4; kept > 0 && memoryBytes() > maxBytes; kept /= 2) {
-            shrinkTo(kept - (memoryBytes() - tallyBytes));
+        for (long kept = maxBytes / 2; kept > 0 && tallyBytes + keyBytes() > maxBytes; kept /= 2) {
+            shrinkTo(kept);
         }
+    }
+
+    private long keyBytes() {
+        return (long) KEY_BYTES * (passedOn.size() + withoutCallees.size() + repeated.size());
     }
 
     private void shrinkTo(long keptBytes) {
@@ -196,28 +271,32 @@ public final class ErrorCounts {
         List<Ranked> ranked = new ArrayList<>(tallies.size());
         tallies.forEach(
                 (key, tally) -> {
-                    double harm =
-                            tally.requests().value()
-                                    + FAILURE_WEIGHT * tally.requests(Outcome.FAILED).value();
                     // Breaking ties by a hash makes all jobs keep the same errors.
-                    ranked.add(new Ranked(key, tally, harm, ListMatchingTraces.hashOf(key.error)));
+                    ranked.add(
+                            new Ranked(
+                                    key,
+                                    tally,
+                                    harmOf(tally),
+                                    ListMatchingTraces.hashOf(key.error)));
                 });
         ranked.sort(
                 Comparator.comparingDouble(Ranked::harm).reversed().thenComparingInt(Ranked::hash));
         Map<Key, ErrorTally> rest = new HashMap<>();
         tallyBytes = 0;
         for (Ranked one : ranked) {
-            if (tallyBytes > keptBytes / 3) {
-                one.tally.trim();
-            }
             if (tallyBytes < keptBytes) {
+                if (tallyBytes > keptBytes / 2) {
+                    one.tally.trim();
+                }
                 tallyBytes += one.tally.memoryBytes();
             } else {
+                evictedHarm = Math.max(evictedHarm, one.harm);
                 rest.put(one.key, tallies.remove(one.key));
                 folded.add(one.key.error);
                 folded.add(one.key.error.withOtherMessages());
             }
         }
+        foldedHarm = new float[HARM_SLOTS];
         fold(rest, ErrorKey::withOtherMessages, LEAST_FOLDED);
         fold(rest, error -> othersOf(error.service()), LEAST_FOLDED);
         fold(rest, _ -> ALL_OTHERS, 1);
@@ -231,7 +310,13 @@ public final class ErrorCounts {
                         (target, keys) -> {
                             if (keys.size() >= least || tallies.containsKey(target)) {
                                 folded.add(target.error);
-                                keys.forEach(key -> add(target, rest.remove(key), Expansion.NONE));
+                                keys.forEach(
+                                        key ->
+                                                add(
+                                                        target,
+                                                        rest.remove(key),
+                                                        Expansion.NONE,
+                                                        false));
                                 ErrorTally sum = tallies.get(target);
                                 tallyBytes -= sum.memoryBytes();
                                 sum.trim();
@@ -254,7 +339,8 @@ public final class ErrorCounts {
         double weight = expansion.weight();
         other.tallies.forEach(
                 (key, more) -> {
-                    add(key, more, expansion);
+                    Key admitted = admit(key, weight * harmOf(more));
+                    add(admitted, more, expansion, admitted.equals(key));
                     shrinkIfFull();
                 });
         other.totals.forEach(
@@ -397,8 +483,9 @@ public final class ErrorCounts {
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return tallyBytes
+                + keyBytes()
                 + folded.memoryBytes()
-                + (long) KEY_BYTES * (passedOn.size() + withoutCallees.size() + repeated.size());
+                + (foldedHarm == null ? 0 : Float.BYTES * HARM_SLOTS);
     }
 
     /** Returns the message that sends these counts to another process. */

@@ -159,6 +159,11 @@ public final class ErrorTally {
         complete.keepNewest(RECENT_STEPS);
     }
 
+    /** Notes that errors were counted without their values. */
+    void omitDetails() {
+        values.values().forEach(ValueCounts::markIncomplete);
+    }
+
     /** Drops all but the most frequent values of each field. The counts of requests stay. */
     void trim() {
         values.values().forEach(field -> field.keep(TRIMMED_VALUES));
@@ -196,15 +201,17 @@ public final class ErrorTally {
 
     /** Adds the errors of other traces. */
     public void add(ErrorTally other) {
-        add(other, Expansion.NONE);
+        add(other, Expansion.NONE, true);
     }
 
-    /** Adds the scaled errors of a sampled block. */
-    void add(ErrorTally other, Expansion expansion) {
+    /**
+     * Adds errors that are scaled if their block is sampled, with their values and examples or
+     * without.
+     */
+    void add(ErrorTally other, Expansion expansion, boolean withDetails) {
         double weight = expansion.weight();
         other.outcomes.forEach(
                 (outcome, count) -> outcomes.merge(outcome, count.times(weight), Count::plus));
-        other.values.forEach((field, more) -> values.get(field).add(more, weight));
         other.steps.forEach(
                 (sampled, requests, stored) ->
                         expansion.expand(
@@ -212,7 +219,12 @@ public final class ErrorTally {
                                 (step, own) -> steps.add(step, own * requests, own * stored)));
         other.complete.forEach(
                 (step, requests, stored) -> addComplete(step, weight * requests, weight * stored));
-        other.examples.forEach(this::add);
+        if (withDetails) {
+            other.values.forEach((field, more) -> values.get(field).add(more, weight));
+            other.examples.forEach(this::add);
+        } else {
+            omitDetails();
+        }
         traces += other.traces;
         firstEndMillis = Math.min(firstEndMillis, other.firstEndMillis);
         lastEndMillis = Math.max(lastEndMillis, other.lastEndMillis);

@@ -10,10 +10,10 @@ import java.util.BitSet;
 /**
  * A Bloom filter of the errors of which some occurrences were not counted under their own key. Any
  * other error has its full count, however many were folded. The size is fixed, so that the filters
- * of jobs can be merged; with 20,000 errors it is wrong for 1% of the others. Not thread-safe.
+ * of jobs can be merged; with 150,000 keys it is wrong for 1% of the others. Not thread-safe.
  */
 final class FoldedErrors {
-    private static final int HASH_BITS = 18;
+    private static final int HASH_BITS = 21;
     private static final int BITS = 1 << HASH_BITS;
     private static final int HASHES = 3;
 

@@ -3,6 +3,8 @@ package io.tempo.querier.diagnosis.count;
 import io.tempo.core.index.tracerows.Durations;
 
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * A histogram over the buckets of {@link Durations}. It starts as a short list of values, because a
@@ -79,6 +81,24 @@ public final class Histogram {
                 visitor.accept(firstBucket + i, counts[i]);
             }
         }
+    }
+
+    /** Returns a smaller copy, in which each {@code width} neighbouring buckets are merged. */
+    Histogram coarser(int width) {
+        Map<Integer, Long> merged = new HashMap<>();
+        forEach(
+                (bucket, count) ->
+                        merged.merge(
+                                bucket == 0
+                                        ? 0
+                                        : Math.min(
+                                                Durations.BUCKETS - 1,
+                                                bucket / width * width + width / 2),
+                                count,
+                                Long::sum));
+        Histogram copy = new Histogram();
+        merged.forEach(copy::add);
+        return copy;
     }
 
     long memoryBytes() {

@@ -28,6 +28,9 @@ public final class TraceCounter {
     private final boolean countsErrors;
     private final boolean withErrorDetails;
 
+    /** A count of requests needs only the totals of errors; a comparison also counts traces. */
+    private final boolean onlyErrorTotals;
+
     // Caches the counters for the most recent sampling weight, since nearly all traces have the
     // same weight.
     private final Tally[] requests = new Tally[4 * OUTCOMES];
@@ -54,6 +57,7 @@ public final class TraceCounter {
         countsTraces = plan.counts(Stratum.Kind.TRACE);
         countsRequests = plan.counts(Stratum.Kind.REQUEST);
         countsErrors = plan.counts(Stratum.Kind.ERROR);
+        onlyErrorTotals = countsRequests && !countsTraces && !withErrorDetails;
     }
 
     /** Counts one trace {@code weight} times, to make up for traces that are not read. */
@@ -77,7 +81,9 @@ public final class TraceCounter {
         if (countsRequests && !trace.isBackground() && plan.covers(rows.second(row))) {
             tallyOf(trace, weight).add(plan, rows.second(row), rows.bin(row), 1);
         }
-        if (countsErrors && !own.isEmpty()) {
+        if (countsErrors && onlyErrorTotals) {
+            errors.addToTotals(trace, own, weight, plan);
+        } else if (countsErrors && !own.isEmpty()) {
             errors.add(trace, own, weight, plan, withErrorDetails);
         }
     }

@@ -18,7 +18,7 @@ import java.util.Set;
  */
 public final class TraceCounts implements JoinResult {
 
-    private static final int MAX_UNSURE = 2_000;
+    private static final int MAX_UNSURE = 10_000;
 
     private final CountTable countTable;
     private final ErrorCounts errors;

@@ -56,6 +56,10 @@ public final class ValueCounts {
         }
     }
 
+    void markIncomplete() {
+        isComplete = false;
+    }
+
     private static long length(List<String> value) {
         long length = 0;
         for (String text : value) {
