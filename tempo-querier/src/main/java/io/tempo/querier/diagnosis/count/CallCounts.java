@@ -46,6 +46,9 @@ public final class CallCounts {
     private final List<Long> sharedIdTraces = new ArrayList<>();
     private long maxBytes;
 
+    /** The most calls of a group that was folded. New groups with no more are folded at once. */
+    private long foldedCalls;
+
     /**
      * The key under which spans are counted together.
      *
@@ -85,14 +88,17 @@ public final class CallCounts {
         sharedIdTraces.addAll(other.sharedIdTraces);
         if (weight > 0) {
             other.groups.forEach(
-                    (group, durations) ->
-                            durations.forEach(
-                                    histogramOf(
-                                                    new Group(
-                                                            group.service,
-                                                            group.call,
-                                                            weight * group.weight))
-                                            ::add));
+                    (group, durations) -> {
+                        Group scaled = new Group(group.service, group.call, weight * group.weight);
+                        Histogram known = groups.get(scaled);
+                        if (known == null) {
+                            boolean isRare =
+                                    durations.total() <= foldedCalls
+                                            && group.call.outcome() != SpanOutcome.FAILED;
+                            known = histogramOf(isRare ? folded(scaled) : scaled);
+                        }
+                        durations.forEach(known::add);
+                    });
         }
         foldIfFull();
     }
@@ -100,10 +106,6 @@ public final class CallCounts {
     /** Folds the least important groups if the budget is used up. It invalidates all counters. */
     void foldIfFull() {
         if (memoryBytes() <= maxBytes) {
-            return;
-        }
-        groups.replaceAll((_, durations) -> durations.coarser(COARSE_BUCKETS));
-        if (memoryBytes() <= maxBytes * 3 / 4) {
             return;
         }
         List<Map.Entry<Group, Histogram>> ranked = new ArrayList<>();
@@ -115,18 +117,24 @@ public final class CallCounts {
                         .thenComparingLong(one -> -one.getValue().total()));
         long bytes = 0;
         for (Map.Entry<Group, Histogram> one : ranked) {
-            bytes += GROUP_BYTES + one.getValue().memoryBytes();
-            // A negative count must stay with the calls that it cancels.
-            if (bytes > maxBytes / 2 && one.getKey().weight > 0 && !one.getKey().isRequest()) {
-                groups.remove(one.getKey()).forEach(histogramOf(folded(one.getKey()))::add);
+            Histogram durations = one.getValue();
+            durations.coarsen(COARSE_BUCKETS);
+            bytes += GROUP_BYTES + durations.memoryBytes();
+            Group target = bytes > maxBytes / 2 ? folded(one.getKey()) : one.getKey();
+            if (!target.equals(one.getKey())) {
+                foldedCalls = Math.max(foldedCalls, durations.total());
+                groups.remove(one.getKey()).forEach(histogramOf(target)::add);
             }
         }
-        groups.replaceAll((_, durations) -> durations.coarser(COARSE_BUCKETS));
         // Pairs of services are never folded. If they fill the budget, do not sort them every time.
-        maxBytes = Math.max(maxBytes, memoryBytes() * 5 / 4);
+        maxBytes = Math.max(maxBytes, memoryBytes() * 3 / 2);
     }
 
     private static Group folded(Group group) {
+        // A negative count must stay with the calls that it cancels.
+        if (group.weight < 0 || group.isRequest()) {
+            return group;
+        }
         CallTarget.Kind kind = CallTarget.parse(group.call.target()).kind();
         String target =
                 new CallTarget(kind, kind == CallTarget.Kind.SERVICE ? "" : OTHER_TARGETS, "")

@@ -3,8 +3,6 @@ package io.tempo.querier.diagnosis.count;
 import io.tempo.core.index.tracerows.Durations;
 
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.Map;
 
 /**
  * A histogram over the buckets of {@link Durations}. It starts as a short list of values, because a
@@ -13,6 +11,7 @@ import java.util.Map;
  */
 public final class Histogram {
     private static final int MAX_LISTED = 1024;
+    private static final int FEW = 64;
 
     /**
      * Each element has a bucket in its upper 32 bits and a count in its lower 32 bits. Null after
@@ -83,22 +82,22 @@ public final class Histogram {
         }
     }
 
-    /** Returns a smaller copy, in which each {@code width} neighbouring buckets are merged. */
-    Histogram coarser(int width) {
-        Map<Integer, Long> merged = new HashMap<>();
-        forEach(
-                (bucket, count) ->
-                        merged.merge(
-                                bucket == 0
-                                        ? 0
-                                        : Math.min(
-                                                Durations.BUCKETS - 1,
-                                                bucket / width * width + width / 2),
-                                count,
-                                Long::sum));
-        Histogram copy = new Histogram();
-        merged.forEach(copy::add);
-        return copy;
+    /** Merges each {@code width} neighbouring buckets, if that saves memory. */
+    void coarsen(int width) {
+        if (counts == null && size <= FEW) {
+            return;
+        }
+        long[] merged = new long[Durations.BUCKETS / width + 1];
+        forEach((bucket, count) -> merged[bucket / width] += count);
+        listed = new long[2];
+        counts = null;
+        size = 0;
+        total = 0;
+        for (int i = 0; i < merged.length; i++) {
+            if (merged[i] != 0) {
+                add(i == 0 ? 0 : Math.min(Durations.BUCKETS - 1, i * width + width / 2), merged[i]);
+            }
+        }
     }
 
     long memoryBytes() {
