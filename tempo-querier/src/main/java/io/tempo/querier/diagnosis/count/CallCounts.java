@@ -44,7 +44,10 @@ public final class CallCounts {
 
     private final Map<Group, Histogram> groups = new HashMap<>();
     private final List<Long> sharedIdTraces = new ArrayList<>();
-    private long maxBytes;
+    private final long maxBytes;
+
+    /** Pairs of services are never folded. If they fill the budget, folding waits for this size. */
+    private long nextFoldBytes;
 
     /** The most calls of a group that was folded. New groups with no more are folded at once. */
     private long foldedCalls;
@@ -105,7 +108,7 @@ public final class CallCounts {
 
     /** Folds the least important groups if the budget is used up. It invalidates all counters. */
     void foldIfFull() {
-        if (memoryBytes() <= maxBytes) {
+        if (memoryBytes() <= Math.max(maxBytes, nextFoldBytes)) {
             return;
         }
         List<Map.Entry<Group, Histogram>> ranked = new ArrayList<>();
@@ -126,8 +129,8 @@ public final class CallCounts {
                 groups.remove(one.getKey()).forEach(histogramOf(target)::add);
             }
         }
-        // Pairs of services are never folded. If they fill the budget, do not sort them every time.
-        maxBytes = Math.max(maxBytes, memoryBytes() * 3 / 2);
+        groups.values().forEach(durations -> durations.coarsen(COARSE_BUCKETS));
+        nextFoldBytes = memoryBytes() * 5 / 4;
     }
 
     private static Group folded(Group group) {
