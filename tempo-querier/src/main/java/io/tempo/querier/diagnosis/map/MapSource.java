@@ -56,7 +56,8 @@ final class MapSource {
 
     /** Returns the calls in the map's traces from the given Unix second on. */
     List<CallGroup> callsSince(long second) throws InterruptedException {
-        return CallGroup.of(population().during(second, traces.endSeconds()).calls());
+        Population since = population().during(second, traces.endSeconds());
+        return session.releasing(() -> CallGroup.of(since.calls()));
     }
 
     /**
@@ -64,7 +65,7 @@ final class MapSource {
      * calls whom.
      */
     List<CallGroup> usualCalls(Selection time) throws InterruptedException {
-        return CallGroup.of(Population.sketchOf(session, time).calls());
+        return session.releasing(() -> CallGroup.of(Population.sketchOf(session, time).calls()));
     }
 
     /**
