@@ -33,13 +33,24 @@ public final class CallCounts {
     /** The name under which rare databases or external servers are counted together. */
     public static final String OTHER_TARGETS = "(others)";
 
+    /**
+     * The duration buckets that are merged to save memory, which moves a percentile by 3% at most.
+     */
+    private static final int COARSE_BUCKETS = 4;
+
     private static final int GROUP_BYTES = 200;
     private static final int KEY_BYTES = 24;
     private static final String UNKNOWN = new CallTarget(CallTarget.Kind.EXTERNAL, "", "").text();
 
     private final Map<Group, Histogram> groups = new HashMap<>();
     private final List<Long> sharedIdTraces = new ArrayList<>();
-    private long maxBytes;
+    private final long maxBytes;
+
+    /** Pairs of services are never folded. If they fill the budget, folding waits for this size. */
+    private long nextFoldBytes;
+
+    /** The most calls of a group that was folded. New groups with no more are folded at once. */
+    private long foldedCalls;
 
     /**
      * The key under which spans are counted together.
@@ -80,21 +91,24 @@ public final class CallCounts {
         sharedIdTraces.addAll(other.sharedIdTraces);
         if (weight > 0) {
             other.groups.forEach(
-                    (group, durations) ->
-                            durations.forEach(
-                                    histogramOf(
-                                                    new Group(
-                                                            group.service,
-                                                            group.call,
-                                                            weight * group.weight))
-                                            ::add));
+                    (group, durations) -> {
+                        Group scaled = new Group(group.service, group.call, weight * group.weight);
+                        Histogram known = groups.get(scaled);
+                        if (known == null) {
+                            boolean isRare =
+                                    durations.total() <= foldedCalls
+                                            && group.call.outcome() != SpanOutcome.FAILED;
+                            known = histogramOf(isRare ? folded(scaled) : scaled);
+                        }
+                        durations.forEach(known::add);
+                    });
         }
         foldIfFull();
     }
 
     /** Folds the least important groups if the budget is used up. It invalidates all counters. */
     void foldIfFull() {
-        if (memoryBytes() <= maxBytes) {
+        if (memoryBytes() <= Math.max(maxBytes, nextFoldBytes)) {
             return;
         }
         List<Map.Entry<Group, Histogram>> ranked = new ArrayList<>();
@@ -106,17 +120,24 @@ public final class CallCounts {
                         .thenComparingLong(one -> -one.getValue().total()));
         long bytes = 0;
         for (Map.Entry<Group, Histogram> one : ranked) {
-            bytes += GROUP_BYTES + one.getValue().memoryBytes();
-            // A negative count must stay with the calls that it cancels.
-            if (bytes > maxBytes / 2 && one.getKey().weight > 0 && !one.getKey().isRequest()) {
-                groups.remove(one.getKey()).forEach(histogramOf(folded(one.getKey()))::add);
+            Histogram durations = one.getValue();
+            durations.coarsen(COARSE_BUCKETS);
+            bytes += GROUP_BYTES + durations.memoryBytes();
+            Group target = bytes > maxBytes / 2 ? folded(one.getKey()) : one.getKey();
+            if (!target.equals(one.getKey())) {
+                foldedCalls = Math.max(foldedCalls, durations.total());
+                groups.remove(one.getKey()).forEach(histogramOf(target)::add);
             }
         }
-        // Pairs of services are never folded. If they fill the budget, do not sort them every time.
-        maxBytes = Math.max(maxBytes, memoryBytes() * 5 / 4);
+        groups.values().forEach(durations -> durations.coarsen(COARSE_BUCKETS));
+        nextFoldBytes = memoryBytes() * 5 / 4;
     }
 
     private static Group folded(Group group) {
+        // A negative count must stay with the calls that it cancels.
+        if (group.weight < 0 || group.isRequest()) {
+            return group;
+        }
         CallTarget.Kind kind = CallTarget.parse(group.call.target()).kind();
         String target =
                 new CallTarget(kind, kind == CallTarget.Kind.SERVICE ? "" : OTHER_TARGETS, "")

@@ -11,6 +11,7 @@ import java.util.Arrays;
  */
 public final class Histogram {
     private static final int MAX_LISTED = 1024;
+    private static final int FEW = 64;
 
     /**
      * Each element has a bucket in its upper 32 bits and a count in its lower 32 bits. Null after
@@ -77,6 +78,24 @@ public final class Histogram {
         for (int i = 0; counts != null && i < counts.length; i++) {
             if (counts[i] != 0) {
                 visitor.accept(firstBucket + i, counts[i]);
+            }
+        }
+    }
+
+    /** Merges each {@code width} neighbouring buckets, if that saves memory. */
+    void coarsen(int width) {
+        if (counts == null && size <= FEW) {
+            return;
+        }
+        long[] merged = new long[Durations.BUCKETS / width + 1];
+        forEach((bucket, count) -> merged[bucket / width] += count);
+        listed = new long[2];
+        counts = null;
+        size = 0;
+        total = 0;
+        for (int i = 0; i < merged.length; i++) {
+            if (merged[i] != 0) {
+                add(i == 0 ? 0 : Math.min(Durations.BUCKETS - 1, i * width + width / 2), merged[i]);
             }
         }
     }
