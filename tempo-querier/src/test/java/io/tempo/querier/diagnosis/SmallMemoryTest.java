@@ -5,8 +5,11 @@ import static io.tempo.querier.diagnosis.SpanSource.Call.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.tempo.core.counts.Stratum.Kind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.map.ServiceMap;
@@ -14,9 +17,15 @@ import io.tempo.querier.diagnosis.population.Population;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
 
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
+import java.util.Map;
 
 /** Pages fold the long tail if their counts exceed the memory of a query. */
 class SmallMemoryTest {
@@ -37,10 +46,7 @@ class SmallMemoryTest {
             source.add(1000, 1, server("jobs", 1).named(word(job)).failing("broken"));
         }
         return source.add(1100, 200, server("fraud", 1).failing("no model"))
-                .inBlocks(
-                        one ->
-                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
-                                        / 100_000_000_000L);
+                .inBlocks(SmallMemoryTest::periodOf);
     }
 
     @Test
@@ -106,5 +112,90 @@ class SmallMemoryTest {
         assertThat(others.to()).isEqualTo("external:(others)");
         assertThat(others.estimated()).isTrue();
         assertThat(map.warnings()).anyMatch(text -> text.contains("counted together"));
+    }
+
+    @Test
+    void anErrorIsNotNewBecauseItsEarlierOccurrencesWereFolded() throws Exception {
+        SpanSource source = new SpanSource().withAnswerBytes(2 << 20);
+        Call steady = server("jobs", 1).named("steady").failing("broken");
+        source.add(1000, 1, steady);
+        for (int job = 0; job < RARE; job++) {
+            source.add(1000, 2, server("jobs", 1).named(word(job)).failing("broken"));
+        }
+        source.add(1100, 40, steady).inBlocks(SmallMemoryTest::periodOf);
+
+        ErrorReport.Group first =
+                source.ask(session -> ErrorGroups.report(session, ALL, 10)).groups().getFirst();
+
+        assertThat(List.of(first.operation(), first.estimated(), first.trend()))
+                .isEqualTo(List.of("steady", true, ""));
+    }
+
+    private static long periodOf(ResourceSpans spans) {
+        return spans.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L;
+    }
+
+    /** Every service calls every other, at an address of its own, and some answers are late. */
+    @ParameterizedTest
+    @ValueSource(ints = {20, 50})
+    void theMapOfAMeshHasAllCallsAndMarksTheEdgesThatLackSome(int services) throws Exception {
+        SpanSource source = new SpanSource().withAnswerBytes(1 << 20);
+        Map<List<String>, Long> calls = new HashMap<>();
+        for (int from = 0; from < services; from++) {
+            List<Call> children = new ArrayList<>();
+            for (int to = 0; to < services; to++) {
+                for (int port = 0; port < 100 / services && to != from; port++) {
+                    Call callee = server(word(to), 1).named(port == 0 ? "late" : "serve");
+                    children.add(
+                            client(word(from), 1, callee)
+                                    .with("server.address", word(to) + "." + word(port))
+                                    .ok());
+                    calls.merge(
+                            List.of("service:" + word(from), "service:" + word(to)), 1L, Long::sum);
+                }
+            }
+            source.add(1000, 1, server(word(from), 1, children.toArray(Call[]::new)));
+        }
+        source.inBlocks(one -> one.getScopeSpans(0).getSpans(0).getName().equals("late") ? 1 : 0);
+
+        ServiceMap map = source.map(ALL);
+
+        assertThat(map.edges().stream().mapToLong(ServiceMap.Edge::calls).sum())
+                .isEqualTo(calls.values().stream().mapToLong(Long::longValue).sum());
+        assertThat(map.edges())
+                .allMatch(
+                        edge ->
+                                edge.estimated()
+                                        || edge.calls()
+                                                == calls.get(List.of(edge.from(), edge.to())));
+        assertThat(map.nodes())
+                .filteredOn(node -> !node.name().equals("(others)"))
+                .hasSize(services)
+                .allMatch(node -> node.requests() == 1 + 100 / services * (services - 1));
+        if (services == 20) {
+            assertThat(map.edges()).hasSameSizeAs(calls.keySet()).noneMatch(ServiceMap.Edge::estimated);
+        } else {
+            assertThat(map.warnings()).anyMatch(text -> text.contains("counted together"));
+        }
+    }
+
+    @Test
+    void aComparisonDrawsAsManyTracesAsFit() throws Exception {
+        Call[] steps = new Call[20];
+        Arrays.setAll(steps, step -> server(word(step), 1));
+        SpanSource source =
+                new SpanSource()
+                        .withAnswerBytes(2 << 20)
+                        .add(1000, 400, server("web", 1, steps))
+                        .add(1100, 400, server("web", 50, steps))
+                        .inBlocks(SmallMemoryTest::periodOf);
+        Selection now = Selection.of("", 1100, 1199);
+
+        ChangeReport changes =
+                source.ask(session -> Changes.between(session, now, now.before(100)).quickReport());
+
+        assertThat(changes.findings().getFirst().service()).isEqualTo("web");
+        assertThat(changes.current().sample().total()).isEqualTo(400);
+        assertThat(changes.current().sample().sampled()).isTrue();
     }
 }

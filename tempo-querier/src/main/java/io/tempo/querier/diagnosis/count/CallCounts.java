@@ -22,21 +22,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
+import java.util.function.UnaryOperator;
 
 /**
  * Counts the calls between services and the requests that each service receives, for the service
  * map. Calls are counted with a histogram of their durations. Beyond a memory budget, the rarest
  * targets of each service are counted together as {@link #OTHER_TARGETS}, successful calls first.
- * Not thread-safe.
+ * If that is not enough, durations lose precision, and at last the rarest called services are
+ * counted together too. Not thread-safe.
  */
 public final class CallCounts {
-    /** The name under which rare databases or external servers are counted together. */
+    /** The name under which rare databases, addresses or services are counted together. */
     public static final String OTHER_TARGETS = "(others)";
 
     /**
      * The duration buckets that are merged to save memory, which moves a percentile by 3% at most.
      */
     private static final int COARSE_BUCKETS = 4;
+
+    private static final int MAX_COARSE_BUCKETS = 32;
+
+    /** How many traces {@link #addLinks} handles between two checks of the budget. */
+    private static final int TRACES_PER_CHECK = 1 << 12;
 
     private static final int GROUP_BYTES = 200;
     private static final int KEY_BYTES = 24;
@@ -46,11 +53,14 @@ public final class CallCounts {
     private final List<Long> sharedIdTraces = new ArrayList<>();
     private final long maxBytes;
 
-    /** Pairs of services are never folded. If they fill the budget, folding waits for this size. */
+    /** Each service keeps a few groups. If these fill the budget, folding waits for this size. */
     private long nextFoldBytes;
 
     /** The most calls of a group that was folded. New groups with no more are folded at once. */
     private long foldedCalls;
+
+    /** How many duration buckets may have been merged into one. */
+    private int coarseBuckets = COARSE_BUCKETS;
 
     /**
      * The key under which spans are counted together.
@@ -69,6 +79,31 @@ public final class CallCounts {
          */
         public boolean isRequest() {
             return call.target().isEmpty();
+        }
+
+        /** Returns the group that has these calls if their target's name is folded. */
+        public Group withOtherTarget() {
+            if (isRequest()) {
+                return this;
+            }
+            String target =
+                    new CallTarget(CallTarget.parse(call.target()).kind(), OTHER_TARGETS, "").text();
+            return new Group(
+                    service,
+                    new SpanType.Call(call.parentService(), target, call.outcome()),
+                    weight);
+        }
+
+        /** Returns the group that has these calls if the service that answers them is folded. */
+        public Group withOtherCallee() {
+            return isRequest() || CallTarget.parse(call.target()).kind() != CallTarget.Kind.SERVICE
+                    ? this
+                    : new Group(OTHER_TARGETS, withOtherTarget().call, weight);
+        }
+
+        /** Returns the same key for the groups that differ only in their weight. */
+        public Group unweighted() {
+            return new Group(service, call, 1);
         }
     }
 
@@ -89,6 +124,7 @@ public final class CallCounts {
     /** Adds the counts of other spans, each of which represents {@code weight} times as many. */
     public void add(CallCounts other, double weight) {
         sharedIdTraces.addAll(other.sharedIdTraces);
+        coarseBuckets = Math.max(coarseBuckets, other.coarseBuckets);
         if (weight > 0) {
             other.groups.forEach(
                     (group, durations) -> {
@@ -97,8 +133,9 @@ public final class CallCounts {
                         if (known == null) {
                             boolean isRare =
                                     durations.total() <= foldedCalls
+                                            && group.weight > 0
                                             && group.call.outcome() != SpanOutcome.FAILED;
-                            known = histogramOf(isRare ? folded(scaled) : scaled);
+                            known = histogramOf(isRare ? scaled.withOtherTarget() : scaled);
                         }
                         durations.forEach(known::add);
                     });
@@ -111,41 +148,72 @@ public final class CallCounts {
         if (memoryBytes() <= Math.max(maxBytes, nextFoldBytes)) {
             return;
         }
-        List<Map.Entry<Group, Histogram>> ranked = new ArrayList<>();
-        groups.forEach((group, durations) -> ranked.add(Map.entry(group, durations)));
-        ranked.sort(
-                Comparator.comparing(
-                                (Map.Entry<Group, Histogram> one) ->
-                                        one.getKey().call.outcome() != SpanOutcome.FAILED)
-                        .thenComparingLong(one -> -one.getValue().total()));
-        long bytes = 0;
-        for (Map.Entry<Group, Histogram> one : ranked) {
-            Histogram durations = one.getValue();
-            durations.coarsen(COARSE_BUCKETS);
-            bytes += GROUP_BYTES + durations.memoryBytes();
-            Group target = bytes > maxBytes / 2 ? folded(one.getKey()) : one.getKey();
-            if (!target.equals(one.getKey())) {
-                foldedCalls = Math.max(foldedCalls, durations.total());
-                groups.remove(one.getKey()).forEach(histogramOf(target)::add);
-            }
+        coarsen();
+        for (int part = 2; part <= 8 && isTight(); part *= 4) {
+            foldedCalls = Math.max(foldedCalls, fold(Group::withOtherTarget, maxBytes / part));
         }
-        groups.values().forEach(durations -> durations.coarsen(COARSE_BUCKETS));
+        while (isTight()
+                && coarseBuckets < MAX_COARSE_BUCKETS
+                && memoryBytes() - (long) GROUP_BYTES * groups.size() > maxBytes / 4) {
+            coarseBuckets *= 2;
+            coarsen();
+        }
+        if (isTight()) {
+            fold(Group::withOtherCallee, maxBytes / 2);
+        }
         nextFoldBytes = memoryBytes() * 5 / 4;
     }
 
-    private static Group folded(Group group) {
-        // A negative count must stay with the calls that it cancels.
-        if (group.weight < 0 || group.isRequest()) {
-            return group;
+    private boolean isTight() {
+        return memoryBytes() > maxBytes * 3 / 4;
+    }
+
+    private void coarsen() {
+        groups.values().forEach(durations -> durations.coarsen(coarseBuckets));
+    }
+
+    /**
+     * Moves all but the most important groups to coarser ones, and returns the most calls of a
+     * group that was moved.
+     */
+    private long fold(UnaryOperator<Group> coarser, long keptBytes) {
+        record Ranked(Group group, Histogram durations) {
+            /** Negative counts come last, since they follow the calls that they cancel. */
+            int rank() {
+                return group.weight < 0 ? 2 : group.call.outcome() == SpanOutcome.FAILED ? 0 : 1;
+            }
         }
-        CallTarget.Kind kind = CallTarget.parse(group.call.target()).kind();
-        String target =
-                new CallTarget(kind, kind == CallTarget.Kind.SERVICE ? "" : OTHER_TARGETS, "")
-                        .text();
-        return new Group(
-                group.service,
-                new SpanType.Call(group.call.parentService(), target, group.call.outcome()),
-                group.weight);
+        List<Ranked> ranked = new ArrayList<>();
+        groups.forEach((group, durations) -> ranked.add(new Ranked(group, durations)));
+        ranked.sort(
+                Comparator.comparingInt(Ranked::rank)
+                        .thenComparingLong(one -> -one.durations.total()));
+        Set<Group> kept = new HashSet<>();
+        long bytes = 0;
+        long most = 0;
+        for (Ranked one : ranked) {
+            bytes += GROUP_BYTES + one.durations.memoryBytes();
+            boolean stays =
+                    one.group.weight < 0 ? kept.contains(one.group.unweighted()) : bytes <= keptBytes;
+            Group target = stays ? one.group : coarser.apply(one.group);
+            if (target.equals(one.group)) {
+                kept.add(one.group.unweighted());
+            } else {
+                most = Math.max(most, one.durations.total());
+                groups.remove(one.group).forEach(histogramOf(target)::add);
+            }
+        }
+        coarsen();
+        return most;
+    }
+
+    /** Returns the share by which a duration may be wrong, if that is more than usual; else 0. */
+    public double durationError() {
+        int last = Durations.BUCKETS - 1;
+        double ratio =
+                (double) Durations.nanosOf(last)
+                        / (double) Durations.nanosOf(last - coarseBuckets / 2 - 1);
+        return coarseBuckets == COARSE_BUCKETS ? 0 : ratio - 1;
     }
 
     /**
@@ -217,6 +285,9 @@ public final class CallCounts {
     public void addLinks(FragmentJoin join, CountPlan plan, ToDoubleFunction<Object> weights) {
         Map<String, CallTarget> targets = new HashMap<>();
         for (int trace = 0; trace < join.size(); trace++) {
+            if (trace % TRACES_PER_CHECK == 0) {
+                foldIfFull();
+            }
             if (!join.isSplit(trace)) {
                 continue;
             }
@@ -269,6 +340,7 @@ public final class CallCounts {
                 }
             }
         }
+        foldIfFull();
     }
 
     /** The keys of the traces in which {@link #addLinks} has found {@link SharedIdCalls}. */
@@ -354,7 +426,7 @@ public final class CallCounts {
                                     .setWeight(group.weight);
                     durations.forEach((bucket, count) -> one.addBuckets(bucket).addCounts(count));
                 });
-        return message.addAllSharedIdTraces(sharedIdTraces).build();
+        return message.addAllSharedIdTraces(sharedIdTraces).setCoarseBuckets(coarseBuckets).build();
     }
 
     /**
@@ -365,6 +437,8 @@ public final class CallCounts {
     public static CallCounts of(RowsMessages.Calls message) throws IOException {
         CallCounts counts = new CallCounts(RowsResult.MAX_COUNT_BYTES);
         counts.sharedIdTraces.addAll(message.getSharedIdTracesList());
+        counts.coarseBuckets =
+                Math.clamp(message.getCoarseBuckets(), COARSE_BUCKETS, MAX_COARSE_BUCKETS);
         SpanOutcome[] outcomes = SpanOutcome.values();
         for (RowsMessages.Calls.Group one : message.getGroupsList()) {
             int outcome = RowsQueryCodec.index(one.getOutcome(), outcomes.length, "span outcome");

@@ -11,7 +11,9 @@ import java.util.Arrays;
  */
 public final class Histogram {
     private static final int MAX_LISTED = 1024;
-    private static final int FEW = 64;
+
+    /** A list is not worth coarsening if its size times the width is at most this. */
+    private static final int FEW = 256;
 
     /**
      * Each element has a bucket in its upper 32 bits and a count in its lower 32 bits. Null after
@@ -84,7 +86,7 @@ public final class Histogram {
 
     /** Merges each {@code width} neighbouring buckets, if that saves memory. */
     void coarsen(int width) {
-        if (counts == null && size <= FEW) {
+        if (counts == null && size * width <= FEW) {
             return;
         }
         long[] merged = new long[Durations.BUCKETS / width + 1];

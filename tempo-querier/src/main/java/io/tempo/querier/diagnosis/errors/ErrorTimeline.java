@@ -7,6 +7,7 @@ import io.tempo.core.counts.Stratum;
 import io.tempo.core.counts.Stratum.Kind;
 import io.tempo.core.counts.Tally;
 import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.count.ErrorCounts;
 import io.tempo.querier.diagnosis.population.Population;
 import io.tempo.querier.diagnosis.statistics.RankScore;
 
@@ -33,6 +34,7 @@ final class ErrorTimeline {
     private static final int LAST_PART = 10;
 
     private final boolean withTrends;
+    private final ErrorCounts errors;
 
     /**
      * The stored requests in each step of the range. {@code earlierRequests} counts those in an
@@ -64,6 +66,7 @@ final class ErrorTimeline {
      */
     ErrorTimeline(Population population, boolean withTrends) throws InterruptedException {
         this.withTrends = withTrends;
+        errors = population.errors();
         Selection before = population.selection().before(population.selection().seconds());
         CountPlan ofBefore = before.plan(before.seconds(), Kind.TRACE, Kind.ERROR);
         boolean isSampled =
@@ -109,9 +112,15 @@ final class ErrorTimeline {
             earlier += known == null ? 0 : (double) known.count();
         }
         double[] counts = countsOf(group);
-        return withTrends && Arrays.stream(counts).sum() > 0
-                ? unlessOver(trend(counts, earlier), counts)
-                : "";
+        if (!withTrends || Arrays.stream(counts).sum() == 0) {
+            return "";
+        }
+        // The steps of a folded error have gaps, which show neither its beginning nor its end.
+        if (errorsOfAll == null && errors.isFolded(group.key())) {
+            return trend(counts, 0, earlier);
+        }
+        int first = (int) Arrays.stream(counts).takeWhile(count -> count == 0).count();
+        return unlessOver(trend(counts, first, earlier), counts);
     }
 
     private double[] countsOf(ErrorGroup group) {
@@ -146,8 +155,7 @@ final class ErrorTimeline {
                 : trend;
     }
 
-    private String trend(double[] counts, double earlier) {
-        int first = (int) Arrays.stream(counts).takeWhile(count -> count == 0).count();
+    private String trend(double[] counts, int first, double earlier) {
         double since = Math.max(1, Arrays.stream(requests).skip(first).sum());
         double quiet = Arrays.stream(requests).limit(first).sum();
 

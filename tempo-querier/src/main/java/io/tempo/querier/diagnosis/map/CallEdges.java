@@ -92,12 +92,13 @@ final class CallEdges {
         for (Outage outage : Outage.ongoingIn(source.population(), nowSeconds - ARRIVING_SECONDS)) {
             List<CallGroup> since = source.callsSince(outage.startSeconds());
             since.removeIf(group -> !group.caller().equals(outage.service()));
-            if (2 * count(since, group -> group.outcome() == SpanOutcome.FAILED)
-                    >= outage.failed()) {
+            if (2 * count(since, group -> group.outcome() == SpanOutcome.FAILED) >= outage.failed()
+                    || since.stream().anyMatch(CallGroup::isFolded)) {
                 continue;
             }
             for (Ends ends : Sets.difference(edges.keySet(), byEnds(since).keySet())) {
                 if (ends.from().equals(Node.serviceId(outage.service()))
+                        && edges.get(ends).stream().noneMatch(CallGroup::isFolded)
                         && outage.misses(count(edges.get(ends), _ -> true))) {
                     stopped.add(ends);
                 }

@@ -5,9 +5,6 @@ import static io.tempo.querier.diagnosis.map.MapFields.OUTCOME;
 import static io.tempo.querier.diagnosis.map.MapFields.SERVICE;
 import static io.tempo.querier.diagnosis.map.MapFields.TARGET;
 
-import com.google.common.collect.HashBasedTable;
-import com.google.common.collect.Table;
-
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.calls.Calls;
@@ -22,12 +19,14 @@ import io.tempo.querier.diagnosis.count.Count;
 import io.tempo.querier.diagnosis.count.Histogram;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -61,38 +60,58 @@ record CallGroup(
      * requests to each service are skipped.
      */
     static List<CallGroup> of(CallCounts counts) {
-        Table<String, SpanType.Call, List<Weighted>> byCall = HashBasedTable.create();
+        Map<CallCounts.Group, List<Weighted>> byCall = new HashMap<>();
         counts.groups()
                 .forEach(
                         (group, durations) -> {
                             if (!group.isRequest()) {
-                                byCall.row(group.service())
-                                        .computeIfAbsent(group.call(), _ -> new ArrayList<>())
+                                byCall.computeIfAbsent(group.unweighted(), _ -> new ArrayList<>())
                                         .add(new Weighted(durations, group.weight()));
                             }
                         });
+        cancelInFolded(byCall, CallCounts.Group::withOtherTarget);
+        cancelInFolded(byCall, CallCounts.Group::withOtherCallee);
         List<CallGroup> groups = new ArrayList<>();
-        for (var cell : byCall.cellSet()) {
-            List<Weighted> all = cell.getValue();
-            double calls =
-                    all.stream()
-                            .mapToDouble(one -> one.weight * (double) one.durations.total())
-                            .sum();
-            if (calls > LEAST_CALLS) {
-                Count count =
-                        Count.of(calls, all.stream().allMatch(one -> Math.abs(one.weight) == 1));
-                groups.addAll(of(cell.getRowKey(), cell.getColumnKey(), count, all));
-            }
-        }
-        // Any target of such a caller may have lost calls to the folded group.
-        Set<String> folded =
+        byCall.forEach(
+                (group, all) -> {
+                    double calls = sum(all);
+                    if (calls > LEAST_CALLS) {
+                        boolean isExact = all.stream().allMatch(one -> Math.abs(one.weight) == 1);
+                        groups.addAll(
+                                of(group.service(), group.call(), Count.of(calls, isExact), all));
+                    }
+                });
+        // Any edge of a caller may have lost calls to its folded group. And without the addresses
+        // of services, an unanswered call to one of them looks like a call to an external server.
+        boolean lacksAddresses = groups.stream().anyMatch(one -> one.isAnswered() && one.lacksName());
+        Set<String> doubtful =
                 groups.stream()
-                        .filter(CallGroup::isFolded)
+                        .filter(
+                                one ->
+                                        one.isFolded()
+                                                || (lacksAddresses
+                                                        && one.target.kind()
+                                                                == CallTarget.Kind.EXTERNAL))
                         .map(CallGroup::caller)
                         .collect(Collectors.toSet());
-        groups.replaceAll(
-                one -> !one.isAnswered() && folded.contains(one.caller) ? one.marked() : one);
+        groups.replaceAll(one -> doubtful.contains(one.caller) ? one.marked() : one);
         return groups;
+    }
+
+    /** Moves a negative sum to the folded group, which has the calls that it cancels. */
+    private static void cancelInFolded(
+            Map<CallCounts.Group, List<Weighted>> byCall, UnaryOperator<CallCounts.Group> folded) {
+        for (CallCounts.Group group : List.copyOf(byCall.keySet())) {
+            if (sum(byCall.get(group)) < -LEAST_CALLS) {
+                CallCounts.Group target = folded.apply(group);
+                List<Weighted> moved = byCall.remove(group);
+                byCall.computeIfAbsent(target, _ -> new ArrayList<>()).addAll(moved);
+            }
+        }
+    }
+
+    private static double sum(List<Weighted> all) {
+        return all.stream().mapToDouble(one -> one.weight * (double) one.durations.total()).sum();
     }
 
     private CallGroup marked() {
@@ -173,6 +192,11 @@ record CallGroup(
 
     /** Returns whether these are the calls to many rare targets, which were counted together. */
     boolean isFolded() {
+        return isAnswered() ? callee.equals(CallCounts.OTHER_TARGETS) : lacksName();
+    }
+
+    /** Returns whether the name or address of the target was folded. The callee may be known. */
+    boolean lacksName() {
         return target.name().equals(CallCounts.OTHER_TARGETS);
     }
 
@@ -187,7 +211,7 @@ record CallGroup(
     /** Returns the TraceQL condition that selects these calls, whatever their outcome. */
     String condition() {
         if (isFolded()) {
-            return MapFields.equal(SERVICE, caller)
+            return MapFields.equal(isAnswered() ? CALLER : SERVICE, caller)
                     + " && "
                     + TARGET
                     + " =~ \""

@@ -74,7 +74,7 @@ final class Callees {
         String address = group.target().name();
         String rpcService = group.target().rpcService();
         List<Key> keys = new ArrayList<>();
-        if (!address.isEmpty()) {
+        if (!address.isEmpty() && !group.lacksName()) {
             keys.add(new Key(group.caller(), address, rpcService));
             // "localhost" means a different machine for each caller, so such an address is not
             // shared between callers.

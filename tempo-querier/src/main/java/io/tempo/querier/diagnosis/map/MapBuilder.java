@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.map;
 
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.querier.diagnosis.Figures;
 import io.tempo.querier.diagnosis.Selection;
 import io.tempo.querier.diagnosis.count.CallCounts;
 import io.tempo.querier.diagnosis.count.Count;
@@ -84,10 +85,14 @@ public final class MapBuilder {
         List<CallGroup> calls = CallGroup.of(counts);
         if (calls.stream().anyMatch(CallGroup::isFolded)) {
             source.warn(
-                    "There are thousands of databases or external servers, so rare ones are counted"
-                            + " together as "
+                    "There are thousands of connections, so rare ones are counted together as "
                             + CallCounts.OTHER_TARGETS
-                            + ".");
+                            + ". Counts that are marked may be too low.");
+        }
+        if (counts.durationError() > 0) {
+            source.warn(
+                    "There are so many connections that latencies are rounded by up to %s."
+                            .formatted(Figures.percent(counts.durationError())));
         }
         if (!population.isExact() && traces.isEverything()) {
             addRare(calls);

@@ -408,6 +408,11 @@ public final class CountedRange {
         return sampled == null && traces(sources, planned, 0) <= SMALL_TRACES;
     }
 
+    /** As {@link #isSmall}, but large traces count as several. */
+    boolean hasFewBytes() {
+        return sampled == null && sizeOf(sources, planned) <= SMALL_TRACES;
+    }
+
     /**
      * Returns whether the longest of the margins in {@link #REACHES} is used when a trace's spans
      * are looked for outside the time range. An ordinary search uses that margin too.
@@ -650,6 +655,7 @@ public final class CountedRange {
                                             List.of(
                                                     identity(),
                                                     isSmall(),
+                                                    hasFewBytes(),
                                                     session.limits(),
                                                     blockIdentities()),
                                             JoinedSplitTraces.class,

@@ -50,6 +50,9 @@ public final class RouteSeries implements Weighed {
 
     static final int KEY_BYTES = 400;
 
+    /** Cells are packed in parts of this many, since they take ten times the memory until then. */
+    private static final int PART_CELLS = 1 << 12;
+
     private static final int SERIES = 0;
     private static final int STEP = 1;
     private static final int BUCKET = 2;
@@ -145,18 +148,38 @@ public final class RouteSeries implements Weighed {
         if (renamed == null) {
             return Optional.empty();
         }
-        Builder sum = new Builder(stepSeconds);
-        renamed.keys().forEach(sum::append);
+        // Each element has the number of a series of the sum, and the position of a term of it.
+        long[] order = new long[renamed.numbers().length];
+        Arrays.setAll(order, term -> (long) renamed.numbers()[term] << Integer.SIZE | term);
+        Arrays.sort(order);
+        RouteSeries[] owners = new RouteSeries[order.length];
+        int[] numbers = new int[order.length];
         int next = 0;
         for (RouteSeries one : all) {
-            for (int series = 0; series < one.keys.size(); series++) {
-                sum.add(renamed.numbers()[next++], one, series);
-                if (!sum.fits(maxCells)) {
-                    return Optional.empty();
-                }
+            for (int series = 0; series < one.keys.size(); series++, next++) {
+                owners[next] = one;
+                numbers[next] = series;
             }
         }
-        return Optional.of(sum.build());
+        List<PackedColumns> parts = new ArrayList<>();
+        long room = maxCells - (long) Builder.CELLS_PER_KEY * renamed.keys().size();
+        for (int at = 0, series = 0; at < order.length && room >= 0; ) {
+            Builder part = new Builder(stepSeconds);
+            int first = series;
+            for (; at < order.length && part.positions.size() < PART_CELLS; series++) {
+                int to = part.append(renamed.keys().get(series));
+                for (; at < order.length && order[at] >>> Integer.SIZE == series; at++) {
+                    part.add(to, owners[(int) order[at]], numbers[(int) order[at]]);
+                }
+            }
+            parts.add(part.cells(first));
+            room -= part.positions.size();
+        }
+        return room < 0
+                ? Optional.empty()
+                : Optional.of(
+                        new RouteSeries(
+                                stepSeconds, renamed.keys(), PackedColumns.concat(parts, COLUMNS)));
     }
 
     /**
@@ -346,19 +369,29 @@ public final class RouteSeries implements Weighed {
         }
 
         RouteSeries build() {
+            return new RouteSeries(stepSeconds, List.copyOf(keys), cells(0));
+        }
+
+        /** Returns the cells, with their series numbered from {@code firstSeries}. */
+        private PackedColumns cells(int firstSeries) {
+            List<PackedColumns> parts = new ArrayList<>();
             PackedColumns.Builder cells = new PackedColumns.Builder(COLUMNS);
             for (int cell : sortedCells()) {
+                if (cells.rows() == 4 * PART_CELLS) {
+                    parts.add(cells.build());
+                }
                 long position = positions.hash(cell);
                 int at = 3 * cell;
                 cells.addRow()
-                        .set(SERIES, seriesOf(cell))
+                        .set(SERIES, firstSeries + seriesOf(cell))
                         .set(STEP, position >>> BUCKET_BITS & ((1L << STEP_BITS) - 1))
                         .set(BUCKET, position & ((1 << BUCKET_BITS) - 1))
                         .set(REQUESTS, sums[at])
                         .set(CALLS, sums[at + 1])
                         .set(MICROS, sums[at + 2]);
             }
-            return new RouteSeries(stepSeconds, List.copyOf(keys), cells.build());
+            parts.add(cells.build());
+            return PackedColumns.concat(parts, COLUMNS);
         }
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.counts.Stratum;
 import io.tempo.core.testing.Seeds;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -85,5 +86,25 @@ class RouteSeriesTest {
             }
         }
         return counts;
+    }
+
+    @Test
+    void aSumThatIsPackedInSeveralPartsHasEveryCell() {
+        RouteSeries.Builder builder = new RouteSeries.Builder(10);
+        Map<List<Object>, Long> expected = new HashMap<>();
+        for (int route = 0; route < 30; route++) {
+            SeriesKey key = SeriesKey.of("cart", "GET /" + route, SeriesKey.Kind.REQUESTS);
+            int series = builder.append(key);
+            for (long step = 0; step < 800; step++) {
+                long requests = random.nextLong(1, 2L << route);
+                builder.add(series, 20 * step, 3, requests, 0, 0);
+                expected.put(List.of(key, step, 3), 2 * requests);
+            }
+        }
+        RouteSeries term = builder.build();
+
+        RouteSeries sum = RouteSeries.sum(List.of(term, term), 20, ROOM_FOR_ALL);
+
+        assertThat(counts(List.of(sum), key -> key)).isEqualTo(expected);
     }
 }
