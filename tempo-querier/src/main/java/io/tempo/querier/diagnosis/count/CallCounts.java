@@ -209,10 +209,10 @@ public final class CallCounts {
 
     /** Returns the share by which a duration may be wrong, if that is more than usual; else 0. */
     public double durationError() {
-        int last = Durations.BUCKETS - 1;
+        int any = Durations.BUCKETS / 2;
         double ratio =
-                (double) Durations.nanosOf(last)
-                        / (double) Durations.nanosOf(last - coarseBuckets / 2 - 1);
+                (double) Durations.nanosOf(any)
+                        / (double) Durations.nanosOf(any - coarseBuckets / 2 - 1);
         return coarseBuckets == COARSE_BUCKETS ? 0 : ratio - 1;
     }
 

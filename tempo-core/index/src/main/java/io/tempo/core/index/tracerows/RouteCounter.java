@@ -18,6 +18,10 @@ public final class RouteCounter implements RowGroupRows.SpanVisitor {
     public static final Set<SpanRows.Page> PAGES =
             Sets.immutableEnumSet(EnumSet.allOf(SpanRows.Page.class));
 
+    // Until the series are packed, their keys and cells are in several hash tables.
+    private static final int KEY_BYTES = 250;
+    private static final int CELL_BYTES = 70;
+
     private final RouteWalk walk;
     private final double weight;
     private final RouteSeries.Builder sums = new RouteSeries.Builder(RouteSeries.STEP_SECONDS);
@@ -44,6 +48,11 @@ public final class RouteCounter implements RowGroupRows.SpanVisitor {
         }
         int bucket = walk.bucketOf(series, calls, micros);
         sums.add(series, second, bucket, 1, calls, micros);
+    }
+
+    /** Returns the approximate heap size in bytes. */
+    public long memoryBytes() {
+        return (long) KEY_BYTES * sums.seriesCount() + (long) CELL_BYTES * sums.cellCount();
     }
 
     /** Returns the series of the traces visited so far. */

@@ -166,14 +166,14 @@ public final class RouteSeries implements Weighed {
         for (int at = 0, series = 0; at < order.length && room >= 0; ) {
             Builder part = new Builder(stepSeconds);
             int first = series;
-            for (; at < order.length && part.positions.size() < PART_CELLS; series++) {
+            for (; at < order.length && part.cellCount() < PART_CELLS; series++) {
                 int to = part.append(renamed.keys().get(series));
                 for (; at < order.length && order[at] >>> Integer.SIZE == series; at++) {
                     part.add(to, owners[(int) order[at]], numbers[(int) order[at]]);
                 }
             }
             parts.add(part.cells(first));
-            room -= part.positions.size();
+            room -= part.cellCount();
         }
         return room < 0
                 ? Optional.empty()
@@ -318,6 +318,10 @@ public final class RouteSeries implements Weighed {
 
         int seriesCount() {
             return keys.size();
+        }
+
+        int cellCount() {
+            return positions.size();
         }
 
         void add(int series, long second, int bucket, long requests, long calls, long micros) {
