@@ -38,9 +38,9 @@ public final class CallCounts {
     /**
      * The duration buckets that are merged to save memory, which moves a percentile by 3% at most.
      */
-    private static final int COARSE_BUCKETS = 4;
+    private static final int COARSE_BUCKETS = 8;
 
-    private static final int MAX_COARSE_BUCKETS = 32;
+    private static final int MAX_COARSE_BUCKETS = 64;
 
     /** How many traces {@link #addLinks} handles between two checks of the budget. */
     private static final int TRACES_PER_CHECK = 1 << 12;

@@ -13,7 +13,7 @@ public final class Histogram {
     private static final int MAX_LISTED = 1024;
 
     /** A list is not worth coarsening if its size times the width is at most this. */
-    private static final int FEW = 256;
+    private static final int FEW = 512;
 
     /**
      * Each element has a bucket in its upper 32 bits and a count in its lower 32 bits. Null after

@@ -35,6 +35,8 @@ final class SeriesReader {
     /** The result of the latest {@link #read}. */
     private SeriesSet searched;
 
+    private boolean isOverfull;
+
     SeriesReader(DiagnosisSession session, int stepSeconds, long rangeEnd) {
         this.session = session;
         this.stepSeconds = stepSeconds;
@@ -47,8 +49,14 @@ final class SeriesReader {
             coarse = routes(grid.firstSecond(), grid.fineSecond(), TimeGrid.COARSE_SECONDS);
         }
         SeriesList fine = routes(grid.fineSecond(), grid.second(grid.steps()), stepSeconds);
+        isOverfull = fine.isOverfull();
         searched = of(grid, coarse == null ? List.of(fine) : List.of(coarse, fine));
         return searched;
+    }
+
+    /** Returns whether the series that were read leave no memory for those of a filter. */
+    boolean isOverfull() {
+        return isOverfull;
     }
 
     SeriesSet of(TimeGrid grid, SeriesList list) {

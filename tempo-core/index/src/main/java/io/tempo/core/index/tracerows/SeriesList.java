@@ -23,6 +23,9 @@ public final class SeriesList {
     private final Map<SeriesKey, SeriesKey> keys = new HashMap<>();
     private long bytes;
 
+    /** The size of the last sum if it exceeded {@link #maxCells} with all names merged; else 0. */
+    private long overfullBytes;
+
     /**
      * Creates an empty list whose sum has steps of {@code stepSeconds}. Rare series are merged to
      * keep the sum's {@link RouteSeries#cellCount} within {@code maxCells}.
@@ -45,7 +48,7 @@ public final class SeriesList {
     /** Adds series to the list. This list's step must be a multiple of theirs. */
     public void add(RouteSeries series) {
         keep(series);
-        if (bytes > (long) CELL_BYTES * capacity()) {
+        if (bytes > Math.max(CELL_BYTES * capacity(), overfullBytes * 9 / 8)) {
             sum();
         }
     }
@@ -81,14 +84,21 @@ public final class SeriesList {
     public RouteSeries sum() {
         if (all.size() != 1
                 || all.getFirst().stepSeconds() != stepSeconds
-                || all.getFirst().cellCount() > maxCells) {
-            RouteSeries sum = RouteSeries.sum(all, stepSeconds, maxCells);
+                || (all.getFirst().cellCount() > maxCells && overfullBytes == 0)) {
+            // A sum only grows, so there is no use in trying again to keep some names.
+            RouteSeries sum = RouteSeries.sum(all, stepSeconds, overfullBytes > 0 ? 0 : maxCells);
+            overfullBytes = sum.cellCount() > maxCells ? sum.memoryBytes() : 0;
             all.clear();
             keys.clear();
             bytes = 0;
             keep(sum);
         }
         return all.getFirst();
+    }
+
+    /** Returns whether the series exceed {@link #capacity} although all names are merged. */
+    public boolean isOverfull() {
+        return overfullBytes > 0 && bytes > CELL_BYTES * capacity();
     }
 
     /** Returns the approximate heap size in bytes. */

@@ -107,4 +107,16 @@ class RouteSeriesTest {
 
         assertThat(counts(List.of(sum), key -> key)).isEqualTo(expected);
     }
+
+    @Test
+    void aListThatCannotFitSaysSoAndKeepsAllCounts() {
+        List<RouteSeries> terms = List.of(randomSeries(), randomSeries(), randomSeries());
+        SeriesList list = new SeriesList(20, 10);
+
+        terms.forEach(list::add);
+
+        UnaryOperator<SeriesKey> withoutNames = key -> SeriesKey.of(key.service(), "", key.kind());
+        assertThat(list.isOverfull()).isTrue();
+        assertThat(counts(list.terms(), withoutNames)).isEqualTo(counts(terms, withoutNames));
+    }
 }
