@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.tempo.core.counts.Stratum.Kind;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
@@ -17,13 +18,13 @@ import io.tempo.querier.diagnosis.population.Population;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -136,6 +137,7 @@ class SmallMemoryTest {
     }
 
     /** Every service calls every other, at an address of its own, and some answers are late. */
+    @FullSuite
     @ParameterizedTest
     @ValueSource(ints = {20, 50})
     void theMapOfAMeshHasAllCallsAndMarksTheEdgesThatLackSome(int services) throws Exception {
@@ -173,7 +175,9 @@ class SmallMemoryTest {
                 .hasSize(services)
                 .allMatch(node -> node.requests() == 1 + 100 / services * (services - 1));
         if (services == 20) {
-            assertThat(map.edges()).hasSameSizeAs(calls.keySet()).noneMatch(ServiceMap.Edge::estimated);
+            assertThat(map.edges())
+                    .hasSameSizeAs(calls.keySet())
+                    .noneMatch(ServiceMap.Edge::estimated);
         } else {
             assertThat(map.warnings()).anyMatch(text -> text.contains("counted together"));
         }

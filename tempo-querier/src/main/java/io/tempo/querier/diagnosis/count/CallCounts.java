@@ -87,7 +87,8 @@ public final class CallCounts {
                 return this;
             }
             String target =
-                    new CallTarget(CallTarget.parse(call.target()).kind(), OTHER_TARGETS, "").text();
+                    new CallTarget(CallTarget.parse(call.target()).kind(), OTHER_TARGETS, "")
+                            .text();
             return new Group(
                     service,
                     new SpanType.Call(call.parentService(), target, call.outcome()),
@@ -194,7 +195,9 @@ public final class CallCounts {
         for (Ranked one : ranked) {
             bytes += GROUP_BYTES + one.durations.memoryBytes();
             boolean stays =
-                    one.group.weight < 0 ? kept.contains(one.group.unweighted()) : bytes <= keptBytes;
+                    one.group.weight < 0
+                            ? kept.contains(one.group.unweighted())
+                            : bytes <= keptBytes;
             Group target = stays ? one.group : coarser.apply(one.group);
             if (target.equals(one.group)) {
                 kept.add(one.group.unweighted());

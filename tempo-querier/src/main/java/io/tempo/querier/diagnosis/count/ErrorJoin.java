@@ -74,6 +74,9 @@ final class ErrorJoin {
     /** Whether a span that is not a call has a child in another block, and errors in its own. */
     private boolean isCutWithinAService;
 
+    /** Whether the spans of one request or message in one service lie in several blocks. */
+    private boolean hasInnerLink;
+
     /** Whether a callee in another block leaves open if its request failed. */
     private boolean hasUndecidedCallee;
 
@@ -142,7 +145,9 @@ final class ErrorJoin {
                         && (hasUndecidedCallee
                                 || hidesAConsumer()
                                 || (outcome != Outcome.HANDLED && repeatsAMessage()));
-        boolean mayHaveRecovered = outcome != Outcome.HANDLED && isCutWithinAService;
+        // Only all spans of an operation together show whether it has recovered from an error.
+        boolean isRecoveryOpen =
+                outcome == Outcome.HANDLED ? hasInnerLink && hasAConsumer() : isCutWithinAService;
         // The text of a callee's error may explain the failure better than the error that is
         // blamed.
         boolean hasRival =
@@ -157,7 +162,7 @@ final class ErrorJoin {
                 hasSeveral && !remaining.stream().allMatch(error -> error.span().hasError());
         return !(isUndecided
                 || dependsOnLaterWork
-                || mayHaveRecovered
+                || isRecoveryOpen
                 || hasRival
                 || mayBeAbandoned
                 || mayBeRepeated);
@@ -214,6 +219,7 @@ final class ErrorJoin {
         isSure &=
                 !type.hasError() || (above >= 0 && type.isOutgoing() && (!isMessage || below < 0));
         isCutWithinAService |= !type.isOutgoing() && hasErrorsBeside(orphan);
+        hasInnerLink |= !type.isOutgoing() && !span.type().isEntry();
         if (above >= 0) {
             linkToOrigin(above, span, handsUp ? below : -1, dropped);
         } else if (handsUp) {
@@ -316,6 +322,8 @@ final class ErrorJoin {
                 SpanRows.shortId(theirs.spanId()) == span.id() || theirs.has(Verdict.Trait.HANG_UP);
         boolean isOnlyCallee = passedOn.putIfAbsent(above, below) == null;
         isSure &= isOnlyCallee && !(timedOut && (mayHaveNoticed || share >= RUNNING_SHARE));
+        // A time-out further up, which has no row of its own, may have cancelled the callee.
+        isSure &= !theirs.has(Verdict.Trait.CANCELLATION);
         dropped.add(above);
         if (own.span().isOutgoing()) {
             ErrorType type = theirs.type();
@@ -401,6 +409,11 @@ final class ErrorJoin {
                         one ->
                                 one.span().type().kind() == SpanKind.CONSUMER
                                         && failed.contains(one.fragment()));
+    }
+
+    private boolean hasAConsumer() {
+        return boundarySpans.spans().stream()
+                .anyMatch(one -> one.span().type().kind() == SpanKind.CONSUMER);
     }
 
     private void addCause(BoundarySpan span, int error) {

@@ -83,7 +83,8 @@ record CallGroup(
                 });
         // Any edge of a caller may have lost calls to its folded group. And without the addresses
         // of services, an unanswered call to one of them looks like a call to an external server.
-        boolean lacksAddresses = groups.stream().anyMatch(one -> one.isAnswered() && one.lacksName());
+        boolean lacksAddresses =
+                groups.stream().anyMatch(one -> one.isAnswered() && one.lacksName());
         Set<String> doubtful =
                 groups.stream()
                         .filter(

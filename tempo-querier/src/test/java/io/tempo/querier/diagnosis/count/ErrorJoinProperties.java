@@ -45,10 +45,12 @@ class ErrorJoinProperties {
     @Test
     void aSureVerdictIsThatOfTheWholeTrace() throws Exception {
         SpanSource source = new SpanSource();
-        List<Call> trees = new ArrayList<>();
-        for (int tree = 0; tree < TREES; tree++) {
+        List<Call> trees = new ArrayList<>(rareTrees());
+        while (trees.size() < TREES) {
             trees.add(span(SpanKind.SPAN_KIND_SERVER, "web", 0, 0));
-            source.add(START + tree, 1, trees.getLast());
+        }
+        for (int tree = 0; tree < TREES; tree++) {
+            source.add(START + tree, 1, trees.get(tree));
         }
         Map<Long, JoinedTrace> whole = joined(source);
         Map<Long, JoinedTrace> split = joined(source.inBlocks(ErrorJoinProperties::blockOf));
@@ -73,6 +75,25 @@ class ErrorJoinProperties {
                 .isEmpty();
         assertThat(split).hasSizeGreaterThan(TREES / 3);
         assertThat(sure).hasSizeGreaterThan(split.size() / 4);
+    }
+
+    /** Cases that random trees hit about once in 5,000. */
+    private static List<Call> rareTrees() {
+        Call cancelled = in(1, SpanKind.SPAN_KIND_SERVER, "stock", "context canceled");
+        Call call = in(0, SpanKind.SPAN_KIND_CLIENT, "web", "no stock", cancelled);
+        Call send = in(1, SpanKind.SPAN_KIND_PRODUCER, "mail", "connection reset");
+        Call work = in(1, SpanKind.SPAN_KIND_INTERNAL, "mail", "", send);
+        Call consumer = in(0, SpanKind.SPAN_KIND_CONSUMER, "mail", "", work);
+        Call producer = in(0, SpanKind.SPAN_KIND_PRODUCER, "web", "", consumer);
+        return List.of(
+                in(0, SpanKind.SPAN_KIND_SERVER, "web", "timeout", call)
+                        .with("http.status_code", "500"),
+                in(0, SpanKind.SPAN_KIND_SERVER, "web", "", producer).ok());
+    }
+
+    private static Call in(int block, SpanKind kind, String service, String error, Call... below) {
+        return new Call(service, "do", kind, 10, error, List.of(below), _ -> {})
+                .with(BLOCK, Integer.toString(block));
     }
 
     /** Returns a span with random descendants. Most spans lie in the block of their parent. */
