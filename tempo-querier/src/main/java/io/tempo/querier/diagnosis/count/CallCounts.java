@@ -179,7 +179,7 @@ public final class CallCounts {
      */
     private long fold(UnaryOperator<Group> coarser, long keptBytes) {
         record Ranked(Group group, Histogram durations) {
-            /** Negative counts come last, since they follow the calls that they cancel. */
+            // Negative counts come last, since they follow the calls that they cancel.
             int rank() {
                 return group.weight < 0 ? 2 : group.call.outcome() == SpanOutcome.FAILED ? 0 : 1;
             }
