@@ -86,7 +86,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
     /**
      * G1 resizes the heap to these ratios after each marking. By default it shrinks the heap only
      * below 30% occupancy, so the garbage of large columns makes it grow to its limit. Narrower
-     * ratios cost more markings, and page faults. 
+     * ratios cost more markings, and page faults.
      */
     private static final int MIN_FREE_PERCENT = 20;
 

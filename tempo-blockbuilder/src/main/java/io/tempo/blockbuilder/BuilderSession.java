@@ -496,7 +496,7 @@ final class BuilderSession implements AutoCloseable {
         return partitions.isOvertaken(p);
     }
 
-    /** Commits a section whose writing has ended, or throws the failure of that. */
+    /** Commits a section whose writing has ended, or throws the writer's failure. */
     private void finish(Writing writing) throws IOException, InterruptedException {
         Ended ended = writing.ended;
         OwnedPartition p = ended.partition;

@@ -137,6 +137,17 @@ public record LiveStoreSettings(
         return Math.min(writerBytes, writersBytes(memoryLimitBytes) / completeBlockConcurrency);
     }
 
+    /** What building a skipped index takes of that budget. */
+    long indexerBytes() {
+        return budgetedBytes(maxHeadMemoryBytes() / 2);
+    }
+
+    /** Skipped indexes that are built at a time: one, or as many as fit into half of that budget. */
+    int maxIndexers() {
+        long fitting = writersBytes(memoryLimitBytes) / Math.max(1, indexerBytes());
+        return (int) Math.max(1, Math.min(maxWriters, fitting) / 2);
+    }
+
     /** Memory for footers of local blocks, and as much again for their bloom filters. */
     long localCacheBytes() {
         return Math.max(1 << 20, memoryLimitBytes / 32);

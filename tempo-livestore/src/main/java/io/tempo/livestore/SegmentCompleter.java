@@ -27,10 +27,7 @@ final class SegmentCompleter {
     private final LocalBlocks blocks;
     private final TaskQueue tasks;
     private final Consumer<LiveTenant> whenDone;
-    
-    /** Skipped indexes are made by at most half of the writers. */
     private final Semaphore indexers;
-
     private int running;
     private boolean closed;
 
@@ -46,7 +43,7 @@ final class SegmentCompleter {
         this.blocks = blocks;
         this.tasks = tasks;
         this.whenDone = whenDone;
-        this.indexers = new Semaphore(Math.max(1, context.settings().maxWriters() / 2));
+        this.indexers = new Semaphore(context.settings().maxIndexers());
     }
 
     // ---- tasks ----
@@ -65,8 +62,7 @@ final class SegmentCompleter {
             if (skipped.isEmpty()) {
                 indexers.release();
             } else {
-                long bytes = context.settings().maxHeadMemoryBytes() / 2;
-                tasks.submit(false, context.settings().budgetedBytes(bytes), () -> index(tenant, skipped));
+                tasks.submit(false, context.settings().indexerBytes(), () -> index(tenant, skipped));
             }
         }
     }

@@ -30,4 +30,40 @@ class LiveStoreSettingsTest {
         assertThat(small.maxWriters()).isEqualTo(5);
         assertThat(small.budgetedBytes(1 << 30)).isEqualTo(small.writerBudget().shareBytes());
     }
+
+    @Test
+    void skippedIndexesLeaveHalfOfTheWritersMemoryToSegments() {
+        for (long megabytes : new long[] {64, 400, 1_000, 4_000, 1_000_000}) {
+            LiveStoreSettings settings = withSixteenWriters(megabytes << 20);
+            long share = settings.writerBudget().shareBytes();
+            assertThat(settings.maxIndexers() * Math.max(share, settings.indexerBytes()))
+                    .as("with %d MiB", megabytes)
+                    .isBetween(1L, (megabytes << 20) / 6);
+        }
+        assertThat(withSixteenWriters(1L << 40).maxIndexers()).isEqualTo(8);
+    }
+
+    /** The defaults of a machine with sixteen processors. */
+    private static LiveStoreSettings withSixteenWriters(long memoryBytes) {
+        LiveStoreSettings s = settings("", memoryBytes);
+        return new LiveStoreSettings(
+                s.walPath(),
+                s.timeRangeSlack(),
+                s.fsyncInterval(),
+                s.flushCheckPeriod(),
+                s.maxTraceIdle(),
+                s.maxTraceLive(),
+                s.maxBlockDuration(),
+                s.maxBlockBytes(),
+                s.maxLiveTracesBytes(),
+                s.memoryLimitBytes(),
+                s.completeBlockConcurrency(),
+                16,
+                s.completeBlockTimeout(),
+                s.blockReclaimGrace(),
+                s.blockVersion(),
+                s.bloomFalsePositive(),
+                s.bloomShardBytes(),
+                s.rowGroupBytes());
+    }
 }

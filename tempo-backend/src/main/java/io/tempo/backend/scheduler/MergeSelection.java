@@ -216,9 +216,9 @@ final class MergeSelection {
     }
 
     /**
-     * Tells the merges that had better wait for the output of a running one: those of merged blocks
-     * in its window that have room for more. Otherwise parallel jobs would rewrite spans more often
-     * than a single worker does.
+     * Matches the merges that should wait for the output of a running one: those of merged blocks
+     * in its window that have room for more inputs. Otherwise parallel jobs would rewrite spans
+     * more often than a single worker does.
      *
      * @param busy the blocks of running jobs
      */

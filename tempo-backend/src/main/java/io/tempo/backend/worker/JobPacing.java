@@ -7,9 +7,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /**
- * Lets the jobs of a worker yield to other work. The oldest job always advances, with a {@link
- * LowPriority}. Each further one runs only on a processor and in memory that nothing else needs: it
- * pauses while there is no such processor, and is interrupted when memory gets short. Thread-safe.
+ * Lets the jobs of a worker yield to other work. Redactions come first, then the older jobs. The
+ * first job always advances, with a {@link LowPriority}. Each further one runs only on a processor
+ * and in memory that nothing else needs: it pauses while there is no such processor, and is
+ * interrupted when memory gets short. Thread-safe.
  */
 final class JobPacing {
 
@@ -17,11 +18,18 @@ final class JobPacing {
     private final Collection<Thread> threads;
     private final Predicate<Duration> pause;
 
-    /** Only the oldest job uses it, or a poll while no job runs. */
+    /** Only the first job uses it, or a poll while no job runs. */
     private final LowPriority priority;
 
-    /** Oldest first. */
+    /** In the order of their priority. Changed while this is locked. */
     private final List<Pace> running = new CopyOnWriteArrayList<>();
+
+    /**
+     * Set from the interruption of a job until another one ends. Spare memory rises and falls with
+     * each segment of a live-store, so the job would otherwise be started and interrupted again and
+     * again.
+     */
+    private volatile boolean wasShortOfMemory;
 
     /**
      * Creates the pacing of an idle worker.
@@ -48,7 +56,9 @@ final class JobPacing {
     boolean hasRoomBeside(int jobs) {
         // The running jobs may not yet use all that they are entitled to.
         long needed = (jobs + 1) * resources.jobBytes() - resources.memory().used();
-        return jobs < freeProcessors() && needed <= resources.spareBytes().getAsLong();
+        return !wasShortOfMemory
+                && jobs < freeProcessors()
+                && needed <= resources.spareBytes().getAsLong();
     }
 
     /** As {@link LowPriority#wasIdle}; only while no job runs. */
@@ -60,22 +70,33 @@ final class JobPacing {
      * Begins a job on the calling thread.
      *
      * @param bytes of its inputs
-     * @param isUrgent whether somebody waits for it, so that it does not pause as the oldest job
+     * @param isUrgent whether somebody waits for it, so that it does not pause as the first job
      */
-    Pace begin(long bytes, boolean isUrgent) {
-        Pace pace = new Pace(isUrgent ? () -> {} : priority.ofJob(bytes));
-        running.add(pace);
+    synchronized Pace begin(long bytes, boolean isUrgent) {
+        Pace pace = new Pace(isUrgent, isUrgent ? () -> {} : priority.ofJob(bytes));
+        running.add(
+                (int) running.stream().filter(other -> other.isUrgent || !isUrgent).count(), pace);
         return pace;
+    }
+
+    private synchronized void end(Pace pace) {
+        running.remove(pace);
+        if (!pace.wasInterrupted) {
+            wasShortOfMemory = false;
+        }
     }
 
     /** What a job calls between its steps, and closes at its end. */
     final class Pace implements Runnable, AutoCloseable {
         private final Thread thread = Thread.currentThread();
-        private final Runnable asOldest;
+        private final boolean isUrgent;
+        private final Runnable asFirst;
         private long nextCheckNanos = System.nanoTime();
+        private boolean wasInterrupted;
 
-        private Pace(Runnable asOldest) {
-            this.asOldest = asOldest;
+        private Pace(boolean isUrgent, Runnable asFirst) {
+            this.isUrgent = isUrgent;
+            this.asFirst = asFirst;
         }
 
         @Override
@@ -87,23 +108,25 @@ final class JobPacing {
         }
 
         private void yieldToOthers() {
-            for (int older = running.indexOf(this); older > 0; older = running.indexOf(this)) {
-                if (older == running.size() - 1 && resources.spareBytes().getAsLong() < 0) {
+            for (int ahead = running.indexOf(this); ahead > 0; ahead = running.indexOf(this)) {
+                if (ahead == running.size() - 1 && resources.spareBytes().getAsLong() < 0) {
+                    wasInterrupted = true;
+                    wasShortOfMemory = true;
                     thread.interrupt();
                     return;
                 }
-                if (older < freeProcessors() || pause.test(LowPriority.STEP)) {
+                if (ahead < freeProcessors() || pause.test(LowPriority.STEP)) {
                     return;
                 }
             }
             if (resources.maxJobs() == 1 || freeProcessors() <= 1) {
-                asOldest.run();
+                asFirst.run();
             }
         }
 
         @Override
         public void close() {
-            running.remove(this);
+            end(this);
         }
     }
 }

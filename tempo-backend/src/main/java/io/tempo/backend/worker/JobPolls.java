@@ -36,7 +36,7 @@ final class JobPolls {
      *
      * @param hasRoomBeside whether a job may begin beside so many others, at least one
      * @param backoff the pause after so many polls in a row without a job
-     * @param onIdle is told of a pause during which no job runs
+     * @param onIdle receives the length of each pause during which no job runs
      */
     JobPolls(
             IntPredicate hasRoomBeside,

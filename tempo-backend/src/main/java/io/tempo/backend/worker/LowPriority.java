@@ -6,7 +6,7 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Predicate;
 
 /**
- * Pauses the oldest job of a worker while queries, or a burst of other work, need the processors. A
+ * Pauses the first job of a worker while queries, or a burst of other work, need the processors. A
  * worker pauses at most as long as it has been idle, so jobs cannot pile up. For one thread at a
  * time.
  */

@@ -82,4 +82,31 @@ class JobPacingTest {
         jobs.get(2).run();
         assertThat(Thread.interrupted()).isTrue();
     }
+
+    @Test
+    void aRedactionGoesBeforeMergesThatBeganEarlier() {
+        load = 0.4;
+        JobPacing pacing = pacing(2);
+        JobPacing.Pace merge = pacing.begin(0, false);
+        pacing.begin(0, true).run();
+        assertThat(pauses).isZero();
+        merge.run();
+        assertThat(pauses).isEqualTo(10);
+    }
+
+    @Test
+    void afterAnInterruptionNoFurtherJobBeginsUntilAnotherHasEnded() {
+        JobPacing pacing = pacing(16);
+        JobPacing.Pace oldest = pacing.begin(0, false);
+        pacing.begin(0, false);
+        try (JobPacing.Pace newest = pacing.begin(0, false)) {
+            spareBytes = -1;
+            newest.run();
+            assertThat(Thread.interrupted()).isTrue();
+        }
+        spareBytes = Long.MAX_VALUE;
+        assertThat(pacing.hasRoomBeside(2)).isFalse();
+        oldest.close();
+        assertThat(pacing.hasRoomBeside(1)).isTrue();
+    }
 }
