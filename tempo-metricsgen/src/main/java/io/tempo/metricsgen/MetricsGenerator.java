@@ -39,7 +39,7 @@ import java.util.concurrent.TimeUnit;
  * Generates metrics from the spans of all tenants whose limits enable processors. A tenant's series
  * go to its sink every {@code registry.collection_interval}, and can be scraped at any time.
  *
- * <p>Thread-safe. One thread at a time processes a tenant's spans, about a million a second.
+ * <p>Thread-safe. One thread at a time processes a tenant's spans, 500,000 or more a second.
  */
 public final class MetricsGenerator implements AutoCloseable {
 
