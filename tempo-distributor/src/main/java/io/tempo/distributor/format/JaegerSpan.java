@@ -13,7 +13,7 @@ import java.util.Locale;
 
 /**
  * A span of Jaeger in any of its encodings, and its mapping to OTLP, which {@code
- * docs/receivers.md} lists. A decoder sets the fields, then calls {@link #addTo} once.
+ * docs/internals/span-mapping.md} lists. A decoder sets the fields, then calls {@link #addTo} once.
  */
 final class JaegerSpan {
 

@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * A span of Zipkin's version 2 in any of its encodings, and its mapping to OTLP, which {@code
- * docs/receivers.md} lists. A decoder sets the fields, then calls {@link #addTo} once.
+ * docs/internals/span-mapping.md} lists. A decoder sets the fields, then calls {@link #addTo} once.
  *
  * <p>Zipkin's own {@code zipkin2.Span} cannot serve here: it changes span and service names to
  * lower case, and refuses ids in upper case.

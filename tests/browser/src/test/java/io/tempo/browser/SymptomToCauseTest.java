@@ -63,8 +63,8 @@ class SymptomToCauseTest {
     private void requestsFailedForAWhile(Browser browser) {
         read(
                 """
-                The first page lists the incidents beside the chart. One says that the bank did not answer, from when to
-                when, and how many requests were hit.
+                The first page lists the incidents next to the chart. One says that the bank did not answer, when that was,
+                and how many requests were affected.
                 """);
         browser.see(".incident.ended", "bank");
         read(
@@ -84,7 +84,7 @@ class SymptomToCauseTest {
     private void itGotSlower(Browser browser) {
         read(
                 """
-                Another incident is still going on: `cart` sends a query about 25 times in a request, since its release
+                Another incident is ongoing: `cart` sends a query about 25 times in a request, since its release
                 2.5.0. Click it.
                 """);
         browser.click(".incident", "cart");
@@ -103,7 +103,7 @@ class SymptomToCauseTest {
     private void someRequestsFailAllTheTime(Browser browser) {
         read(
                 """
-                An error that has always been there is no incident.
+                An error that has always been there is not an incident.
                 Go to *Errors* and click the violated constraint in `orders`.
                 """);
         browser.click("nav a", "Errors");
@@ -111,7 +111,7 @@ class SymptomToCauseTest {
         browser.click(".error-groups h2 button", "constraint violation");
         read(
                 """
-                Beside its stack trace, the page shows that these are all checkouts of the tenant `globex`.
+                Next to its stack trace, the page shows that these are all checkouts of the tenant `globex`.
                 """);
         browser.see(".stack .thrown:first-of-type .title", "PSQLException");
         browser.see(".impact .verdict", "all POST /checkout; tenant.id globex 100%");
@@ -161,7 +161,7 @@ class SymptomToCauseTest {
         browser.see(".selected .first", "stock_movements");
         read(
                 """
-                Scripts and agents get the same answers from the [API](api.md), [`tempo query`](cli.md) and MCP.
+                Scripts and agents get the same results from the [API](api.md), [`tempo query`](cli.md) and MCP.
                 """);
     }
 
