@@ -51,7 +51,7 @@ backend_worker:
 storage:
   trace:
     backend: s3
-    # How soon query-frontends see what block-builders have written.
+    # How soon query-frontends see new blocks.
     blocklist_poll: 1m
     s3:
       bucket: ${S3_BUCKET:-tempo}

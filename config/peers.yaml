@@ -1,4 +1,4 @@
-# Monolithic mode with replicas. All use this file and one bucket: docs/peers.md
+# Monolithic mode with replicas. All replicas use this file and one bucket: docs/peers.md
 #
 #   java -jar tempo.jar -config.file=config/peers.yaml -config.expand-env
 #
@@ -18,7 +18,7 @@ stream_over_http_enabled: true
 
 server:
   http_listen_port: 3200
-  # Replicas call each other on this port. Keep it away from clients.
+  # Replicas call each other on this port. Do not expose it to clients.
   grpc_listen_port: 9095
 
 distributor:

@@ -48,8 +48,8 @@ storage:
 backend_worker:
   compaction:
     block_retention: 336h
-    # Maximum size of all blocks; the oldest expire first. With it, a disk that is nearly full also loses
-    # its oldest blocks before new spans are refused.
+    # Maximum size of all blocks; the oldest expire first. If set, the oldest blocks are also deleted from a
+    # nearly full disk before new spans are refused.
     # max_bytes: 50GiB
 
 live_store:
@@ -61,7 +61,7 @@ live_store:
   shutdown_marker_dir: ./tempo-data/live-store/shutdown-marker
   # How long a finished block is also kept here, where it is searched fastest.
   # complete_block_timeout: 20m
-  # Memory for one tenant's spans that are in no block yet. With 0, the limit follows the heap.
+  # Memory for one tenant's spans that are not yet in a block. With 0, the limit follows the heap.
   # max_live_traces_bytes: 0
 
 overrides:
@@ -73,7 +73,7 @@ overrides:
       burst_size_bytes: 10000000000
       # Live traces, which still receive spans; 0 for no limit. The default is 10000.
       max_traces_per_user: 0
-    # Spans beyond this size of a trace are discarded. If it is set, it also truncates lookups by ID.
+    # Spans of a trace that exceeds this size are discarded. If set, it also truncates lookups by ID.
     # global:
     #   max_bytes_per_trace: 5000000
     metrics_generator:

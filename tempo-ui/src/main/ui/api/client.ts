@@ -108,7 +108,7 @@ export async function send(address: string, options: RequestInit = {}): Promise<
     if (options.signal?.aborted) {
       throw failure;
     }
-    throw new ApiError(0, 'The server does not answer. Is it running, and are you still signed in?', 'no-answer');
+    throw new ApiError(0, 'The server does not respond. Is it running, and are you still signed in?', 'no-answer');
   }
 }
 
@@ -122,7 +122,7 @@ export async function errorOf(response: Response): Promise<ApiError> {
   }
   return new ApiError(
     response.status,
-    type.includes('html') || !text ? `The server answered with status ${response.status}.` : text,
+    type.includes('html') || !text ? `The server responded with status ${response.status}.` : text,
   );
 }
 
@@ -155,7 +155,7 @@ async function typedResponse(
     signal,
   });
   if (!response.headers.get('content-type')?.includes(type)) {
-    throw new ApiError(response.status, 'Something else than tempo answered. Load the page again to sign in.');
+    throw new ApiError(response.status, 'The response did not come from tempo. Reload the page to sign in.');
   }
   return response;
 }

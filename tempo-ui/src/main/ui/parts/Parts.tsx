@@ -113,7 +113,7 @@ export function Loading({ text }: { text: string }) {
 /** A notice that the page covers less than the requested time range. */
 export function OnlyTheLast({ length }: { length: string | undefined }) {
   return length === undefined ? null : (
-    <p class="note">{`This shows the last ${length} of the time: metrics queries cover no more.`}</p>
+    <p class="note">{`This shows the last ${length} of the range, the limit for metrics queries.`}</p>
   );
 }
 

@@ -30,7 +30,7 @@ export function later<P extends object>(
     return View ? (
       <View {...props} />
     ) : failed ? (
-      <Problem failure="This view cannot be loaded. Load the page again: there may be a newer version." />
+      <Problem failure="This view cannot be loaded. Reload the page: there may be a newer version." />
     ) : (
       meanwhile
     );

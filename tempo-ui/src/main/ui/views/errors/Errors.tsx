@@ -65,7 +65,7 @@ function Totals({ errors }: { errors: ErrorGroups }) {
     'with errors of unknown effect': errors.undecidedRequests,
     'had only handled errors': errors.handledRequests,
     'in the background': errors.backgroundTraces,
-    'without the span of their cause': errors.incompleteRequests,
+    'without the span of their root cause': errors.incompleteRequests,
   };
   return (
     <p role="status">
@@ -115,7 +115,7 @@ function Group({ group, query, range, view }: { group: ErrorGroup; query: string
       <a
         class="total"
         href={linkTo(spansOf(group, view))}
-        title="Show the traces. Requests with this error, by what it did to them. A request can have several errors."
+        title="Show the traces. Requests with this error, by outcome. A request can have several errors."
       >
         {group.failed > 0 && (
           <b class="wrongs">{`${about(group.estimated, group.failed.toLocaleString('en'))} failed`}</b>

@@ -63,7 +63,7 @@ export function MapPicture({ nodes, drawing, view }: Props) {
       <p class={pointed ? 'map-key pointed' : 'map-key'}>
         {pointed
           ? visible(figuresOf(pointed, nodes))
-          : 'Red marks failed calls, with their share. Point at an arrow for its figures; click a box to see only its neighbours.'}
+          : 'Red marks failed calls, with their error rate. Point at an arrow for its figures; click a box to see only its neighbours.'}
       </p>
       <Viewport
         label="Map of the calls, which the table below lists"

@@ -171,14 +171,14 @@ function Figures({ edge, view }: { edge: Edge; view: View }) {
         {unanswered > 0 && (
           <span
             class="hint"
-            title="The service has no span for these: it may be down"
+            title="The service has no span for these calls: it may be down"
           >{` · ${unanswered.toLocaleString('en')} unanswered`}</span>
         )}
         {refused > 0 && (
           <a
             class="hint"
             href={tracesLink(edge, view, 'refused')}
-            title="Answered with HTTP 4xx, or a gRPC code of that meaning"
+            title="Responded with HTTP 4xx, or an equivalent gRPC code"
           >{` · ${refused.toLocaleString('en')} refused`}</a>
         )}
       </td>

@@ -17,7 +17,7 @@ export function Alerts({ alerts }: { alerts: AlertStatus }) {
       <h2>Alerts</h2>
       <p>
         {lastSearch
-          ? `${count(firing, 'alert')} firing, from the severity ${minSeverity} on. The search at ${time(Date.parse(lastSearch))} took ${duration(searchMs * 1e6)}.`
+          ? `${count(firing, 'alert')} firing, of severity ${minSeverity} or higher. The search at ${time(Date.parse(lastSearch))} took ${duration(searchMs * 1e6)}.`
           : 'The first search for incidents runs a minute after the start.'}
       </p>
       <table class="alertmanagers">

@@ -87,7 +87,7 @@ export function Arrivals({ ingest }: { ingest: Ingest }) {
       </table>
       {ingest.truncatedAttributes > 0 && (
         <p class="hint">
-          Values are cut at <code>distributor.max_attribute_bytes</code>.
+          Values are truncated at <code>distributor.max_attribute_bytes</code>.
         </p>
       )}
       {ingest.logRecords && <LogRecords counts={ingest.logRecords} />}

@@ -85,7 +85,7 @@ function Instances({ peers }: { peers: Peers }) {
   return (
     <>
       <h2>Instances</h2>
-      {peers.problem && <p>{`Answers are partial: ${peers.problem}`}</p>}
+      {peers.problem && <p>{`Results are partial: ${peers.problem}`}</p>}
       <table class="instances">
         <tbody>
           {peers.instances.map(({ name, state, address, log, version, problem }) => (

@@ -21,7 +21,7 @@ export function CauseBanner({ diagnosis, onSelect }: { diagnosis: Diagnosis; onS
       >
         {diagnosis.outcome === 'failed' && <b aria-hidden="true">Root cause</b>}
         <Failure origin={first} label={outcomeLabel(diagnosis)} />
-        <kbd title="The key that goes there">e</kbd>
+        <kbd title="Keyboard shortcut">e</kbd>
       </button>
       {cause?.chain && (
         <ol class="error-chain" aria-label="Errors from the top of the trace to the root cause">

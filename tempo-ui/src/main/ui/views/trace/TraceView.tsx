@@ -278,10 +278,7 @@ function Choices({
         </label>
       )}
       {clocks && (
-        <label
-          class="check"
-          title="Some spans lie outside of those that waited for them: move them as if all machines had the same time"
-        >
+        <label class="check" title="Some spans are outside of the spans that waited for them: correct this clock skew">
           <input
             type="checkbox"
             checked={view.clocks === 'aligned'}

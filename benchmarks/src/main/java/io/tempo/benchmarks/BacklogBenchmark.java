@@ -50,19 +50,24 @@ final class BacklogBenchmark implements Callable<Integer> {
             description = "the server's command after --, without -config.file; none to only write")
     private List<String> command = List.of();
 
-    @Option(names = "--folder", required = true, description = "keeps the data for later runs")
+    @Option(
+            names = "--folder",
+            required = true,
+            description = "folder that keeps the data for later runs")
     private Path folder;
 
-    @Option(names = "--shape", description = "of the spans: narrow (355 bytes) or wide (1 kB)")
+    @Option(names = "--shape", description = "span size: narrow (355 bytes) or wide (1 kB)")
     private Backlog.Shape shape = Backlog.Shape.NARROW;
 
-    @Option(names = "--merges", description = "of new data, with 32 blocks each")
+    @Option(names = "--merges", description = "compactions to prepare, of 32 blocks each")
     private int merges = 8;
 
-    @Option(names = "--block-spans", description = "of new data; 0 for 40,000 narrow or 5,000 wide")
+    @Option(
+            names = "--block-spans",
+            description = "spans per new block; 0 for 40,000 narrow or 5,000 wide")
     private int spansPerBlock;
 
-    @Option(names = "--delay", description = "milliseconds until the bucket answers")
+    @Option(names = "--delay", description = "latency of the bucket in milliseconds")
     private int delayMillis = 20;
 
     @Override

@@ -20,9 +20,9 @@ import java.util.stream.IntStream;
 @Command(
         name = "two-weeks",
         description = {
-            "Writes days of traces, serves them as an S3 bucket that answers late, and asks a"
-                    + " server with Tempo's API each question twice, in a new process. Prints"
-                    + " seconds, the server's CPU seconds, and the reads and bytes of the bucket.",
+            "Writes days of traces, serves them as an S3 bucket with latency, and sends each query"
+                    + " twice to a server with Tempo's API, in a new process. Prints seconds, the"
+                    + " server's CPU seconds, and the reads and bytes of the bucket.",
             "The data is kept in the folder and used again, with any indexes that a server added."
         })
 final class BucketBenchmark implements Callable<Integer> {
@@ -53,34 +53,36 @@ final class BucketBenchmark implements Callable<Integer> {
             description = "the server's command after --, without -config.file; none to only write")
     private List<String> command = List.of();
 
-    @Option(names = "--folder", required = true, description = "for the data and the server")
+    @Option(names = "--folder", required = true, description = "folder for the data and the server")
     private Path folder;
 
-    @Option(names = "--spans", description = "of new data")
+    @Option(names = "--spans", description = "number of spans to generate")
     private long spans = 20_000_000;
 
-    @Option(names = "--blocks", description = "of new data")
+    @Option(names = "--blocks", description = "number of blocks to generate")
     private int blocks = 130;
 
-    @Option(names = "--days", description = "of new data")
+    @Option(names = "--days", description = "days that generated data covers")
     private int days = 13;
 
-    @Option(names = "--delay", description = "milliseconds until the bucket answers")
+    @Option(names = "--delay", description = "latency of the bucket in milliseconds")
     private int delayMillis = 20;
 
     @Option(names = "--settle", description = "first let a server work until it is idle")
     private boolean settle;
 
-    @Option(names = "--warm-up", description = "rounds of questions on another tenant's blocks")
+    @Option(
+            names = "--warm-up",
+            description = "warm-up rounds of queries on another tenant's blocks")
     private int warmUpRounds;
 
-    @Option(names = "--one-process", description = "ask all questions of the same process")
+    @Option(names = "--one-process", description = "send all queries to the same process")
     private boolean oneProcess;
 
-    @Option(names = "--scan", description = "ask with index=false: no indexes, no result cache")
+    @Option(names = "--scan", description = "query with index=false: no indexes, no result cache")
     private boolean scan;
 
-    @Option(names = "--only", split = ",", description = "numbers of the questions to ask")
+    @Option(names = "--only", split = ",", description = "numbers of the queries to send")
     private List<Integer> only = List.of();
 
     @Override

@@ -17,13 +17,16 @@ final class BusyHoursOptions {
             description = "the server's command after --, without -config.file; none to only write")
     private List<String> command = List.of();
 
-    @Option(names = "--folder", required = true, description = "keeps the data for later runs")
+    @Option(
+            names = "--folder",
+            required = true,
+            description = "folder that keeps the data for later runs")
     private Path folder;
 
-    @Option(names = "--spans", description = "of new data")
+    @Option(names = "--spans", description = "number of spans to generate")
     private long spans = 10_000_000;
 
-    @Option(names = "--settle", description = "first let the server index the data, for good")
+    @Option(names = "--settle", description = "first let the server index the data permanently")
     private boolean settle;
 
     /** A benchmark of a running server. */

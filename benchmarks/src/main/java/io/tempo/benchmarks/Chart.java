@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 @Command(
         name = "chart",
         description =
-                "Draws the figures that live and settled have saved for two servers as an SVG"
-                        + " file, and prints their questions as a Markdown table.")
+                "Draws the figures that live and settled have saved for two servers as an SVG file,"
+                        + " and prints their query latencies as a Markdown table.")
 final class Chart implements Callable<Integer> {
 
     private static final int PANEL_WIDTH = 390;
@@ -38,13 +38,17 @@ final class Chart implements Callable<Integer> {
 
     private static final List<String> BAR_COLORS = List.of("#2f81f7", "#9aa1ab");
 
-    @Parameters(paramLabel = "FILE", arity = "2", description = "of --save")
+    @Parameters(paramLabel = "FILE", arity = "2", description = "files written by --save")
     private List<Path> files = List.of();
 
-    @Option(names = "--names", arity = "2", paramLabel = "NAME", description = "of the servers")
+    @Option(
+            names = "--names",
+            arity = "2",
+            paramLabel = "NAME",
+            description = "names of the servers")
     private List<String> names = List.of("This project", "Grafana Tempo");
 
-    @Option(names = "--svg", paramLabel = "FILE", description = "to write")
+    @Option(names = "--svg", paramLabel = "FILE", description = "the SVG file to write")
     private Path svg = Path.of("comparison.svg");
 
     /** A figure of both servers, of which less is better. */

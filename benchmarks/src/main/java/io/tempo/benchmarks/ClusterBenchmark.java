@@ -41,15 +41,15 @@ final class ClusterBenchmark implements Callable<Integer> {
             description = "command that runs a component, after --: java -jar tempo.jar")
     private List<String> server;
 
-    @Option(names = "--directory", description = "for data and logs")
+    @Option(names = "--directory", description = "folder for data and logs")
     private Path directory = Path.of("tempo-data", "components");
 
     @Mixin private ClusterOptions options = new ClusterOptions();
 
-    @Option(names = "--rate", description = "spans of 1 kB a second")
+    @Option(names = "--rate", description = "spans per second, of 1 kB each")
     private int rate = 5_000;
 
-    @Option(names = "--seconds", description = "of sending")
+    @Option(names = "--seconds", description = "seconds of sending")
     private int seconds = 120;
 
     @Option(

@@ -10,15 +10,15 @@ final class ClusterOptions {
     @Option(names = "--kafka-jars", description = "folder with a broker's libraries")
     Path kafkaJars = Path.of("tests/servers/kafka/target/lib");
 
-    @Option(names = "--port", description = "of the API and the UI; the next 32 are used, too")
+    @Option(names = "--port", description = "port of the API and the UI; the next 32 are used, too")
     int port = 3200;
 
-    @Option(names = "--otlp-port", description = "of OTLP/HTTP; OTLP/gRPC has the one before")
+    @Option(names = "--otlp-port", description = "port of OTLP/HTTP; OTLP/gRPC uses the one below")
     int otlpPort = 4318;
 
     @Option(
             names = "--partitions",
-            description = "of the topic; Tempo uses one for each live-store")
+            description = "partitions of the topic; Tempo uses one for each live-store")
     int partitions = 1;
 
     /** A port for a bucket, after those of a cluster. */

@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutionException;
         name = "ingest",
         description =
                 "Sends the busy fleet's spans, and prints what they have cost once the server has"
-                        + " merged and indexed them in a bucket.")
+                        + " compacted and indexed them in a bucket.")
 final class IngestCost implements Callable<Integer> {
 
     static final String SETTINGS =
@@ -29,13 +29,16 @@ final class IngestCost implements Callable<Integer> {
               local_work_path: work
             """;
 
-    @Parameters(paramLabel = "COMMAND", arity = "1..*", description = "the server's, after --")
+    @Parameters(
+            paramLabel = "COMMAND",
+            arity = "1..*",
+            description = "the server's command, after --")
     private List<String> command = List.of();
 
-    @Option(names = "--rate", description = "spans of 1 kB a second")
+    @Option(names = "--rate", description = "spans per second, of 1 kB each")
     private int rate = 10_000;
 
-    @Option(names = "--seconds", description = "of sending")
+    @Option(names = "--seconds", description = "seconds of sending")
     private int seconds = 240;
 
     @Option(

@@ -12,7 +12,7 @@ import java.util.concurrent.Callable;
 @Command(
         name = "investigation",
         description =
-                "Asks each query of an investigation once over six busy hours in a bucket, after"
+                "Sends each query of an investigation once over six busy hours in a bucket, after"
                         + " two rounds on the first half hour.")
 final class Investigation implements Callable<Integer> {
 

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 @Command(
         name = "live",
         description =
-                "Sends a marketplace's spans in real time, asks about them meanwhile, and checks"
-                        + " each answer. Exits with 1 if one is wrong or a request is refused.")
+                "Sends a marketplace's spans in real time, queries them meanwhile, and checks each"
+                        + " result. Exits with 1 if one is wrong or a request is refused.")
 final class LiveIncident implements Callable<Integer> {
 
     /** Until then all pods have exported the spans of a moment. */
@@ -45,7 +45,10 @@ final class LiveIncident implements Callable<Integer> {
     private static final int HOUR_SECONDS = 3600;
     private static final int REPORT_SECONDS = 300;
 
-    @Parameters(paramLabel = "COMMAND", arity = "0..*", description = "the server's, after --")
+    @Parameters(
+            paramLabel = "COMMAND",
+            arity = "0..*",
+            description = "the server's command, after --")
     private List<String> command = List.of();
 
     @Option(
@@ -57,17 +60,16 @@ final class LiveIncident implements Callable<Integer> {
                             + " installation")
     private List<URI> running = List.of();
 
-    @Option(names = "--rate", description = "spans a second")
+    @Option(names = "--rate", description = "spans per second")
     private int rate = 55_000;
 
     @Option(
             names = "--minutes",
             split = ",",
-            description =
-                    "when to ask about the last 15 minutes and, after an hour, about that too")
+            description = "when to query the last 15 minutes and, after an hour, the last hour too")
     private List<Integer> minutes = List.of(15);
 
-    @Option(names = "--folder", description = "keeps the bucket and the server's log")
+    @Option(names = "--folder", description = "folder that keeps the bucket and the server's log")
     private Optional<Path> kept = Optional.empty();
 
     @Option(
@@ -75,10 +77,13 @@ final class LiveIncident implements Callable<Integer> {
             paramLabel = "SECONDS",
             description =
                     "at the end, waits until no block or index has been written for so long, and"
-                            + " prints the bytes a span")
+                            + " prints the bytes per span")
     private int quietSeconds;
 
-    @Option(names = "--save", paramLabel = "FILE", description = "for the figures that chart draws")
+    @Option(
+            names = "--save",
+            paramLabel = "FILE",
+            description = "file for the figures that chart draws")
     private Optional<Path> saved = Optional.empty();
 
     @Option(
@@ -95,7 +100,7 @@ final class LiveIncident implements Callable<Integer> {
     @Option(
             names = "--components",
             description =
-                    "runs the command once for each component, beside a broker, and prints the"
+                    "runs the command once for each component, with a Kafka broker, and prints the"
                             + " cost of each")
     private boolean components;
 
@@ -103,7 +108,7 @@ final class LiveIncident implements Callable<Integer> {
             names = "--merge-every",
             paramLabel = "BLOCKS",
             description =
-                    "sets max_input_blocks of one process, so that it merges within a short run")
+                    "sets max_input_blocks of one process, so that it compacts within a short run")
     private int mergedBlocks;
 
     @Mixin private ClusterOptions clusterOptions = new ClusterOptions();

@@ -47,25 +47,30 @@ final class RetentionBenchmark implements Callable<Integer> {
             description = "the server's command after --, without -config.file; none to only write")
     private List<String> command = List.of();
 
-    @Option(names = "--folder", required = true, description = "for the data and the servers")
+    @Option(
+            names = "--folder",
+            required = true,
+            description = "folder for the data and the servers")
     private Path folder;
 
-    @Option(names = "--blocks", description = "in the bucket")
+    @Option(names = "--blocks", description = "number of blocks in the bucket")
     private int blocks = 6_000;
 
-    @Option(names = "--days", description = "of new originals")
+    @Option(names = "--days", description = "days that new originals cover")
     private int days = 14;
 
     @Option(names = "--originals", description = "number of new originals, spread over the days")
     private int originalCount = 336;
 
-    @Option(names = "--spans", description = "of each new original; a real block has 16000000")
+    @Option(names = "--spans", description = "spans per new original; a real block has 16000000")
     private long spans = 10_000;
 
     @Option(names = "--padded", description = "MiB to which each new original is padded")
     private long paddedMebibytes = 600;
 
-    @Option(names = "--delay", description = "milliseconds until the bucket answers a query")
+    @Option(
+            names = "--delay",
+            description = "latency of the bucket during queries, in milliseconds")
     private int delayMillis = 20;
 
     @Option(names = "--components", description = "microservices mode, with a Kafka broker")

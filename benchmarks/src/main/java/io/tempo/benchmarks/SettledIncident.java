@@ -18,8 +18,8 @@ import java.util.concurrent.Callable;
 @Command(
         name = "settled",
         description =
-                "Starts a server with an empty disk on the bucket of a run of live, and asks that"
-                        + " run's first questions again. Exits with 1 if an answer is wrong.")
+                "Starts a server with an empty disk on the bucket of a run of live, and repeats"
+                        + " that run's first queries. Exits with 1 if a result is wrong.")
 final class SettledIncident implements Callable<Integer> {
 
     /** Tempo would look for the last 15 minutes only in its live-store. */
@@ -38,27 +38,30 @@ final class SettledIncident implements Callable<Integer> {
                   max_input_blocks: 32
             """;
 
-    @Parameters(paramLabel = "COMMAND", arity = "1..*", description = "the server's, after --")
+    @Parameters(
+            paramLabel = "COMMAND",
+            arity = "1..*",
+            description = "the server's command, after --")
     private List<String> command = List.of();
 
-    @Option(names = "--folder", required = true, description = "of an earlier run of live")
+    @Option(names = "--folder", required = true, description = "folder of an earlier run of live")
     private Path folder;
 
     @Option(
             names = "--merge",
             paramLabel = "SECONDS",
             description =
-                    "first lets the server merge, until it has written no block or index for so"
+                    "first lets the server compact, until it has written no block or index for so"
                             + " long")
     private int quietSeconds;
 
-    @Option(names = "--warm-up", description = "rounds of the questions, each about 15 seconds")
+    @Option(names = "--warm-up", description = "rounds of the queries, each about 15 seconds")
     private int warmUpRounds = 2;
 
     @Option(
             names = "--save",
             paramLabel = "FILE",
-            description = "adds the answers to these figures")
+            description = "adds the results to these figures")
     private Optional<Path> saved = Optional.empty();
 
     /** All that decides the spans of a run up to its first questions. Times are unix seconds. */

@@ -53,10 +53,12 @@ final class Soak implements Callable<Integer> {
             description = "duration; the heap grows for the first 25, until blocks are released")
     private double minutes = 60;
 
-    @Option(names = "--tenants", description = "quiet tenants, beside one for each other shape")
+    @Option(
+            names = "--tenants",
+            description = "quiet tenants, in addition to one for each other shape")
     private int tenants = Traffic.DEFAULT_TENANTS;
 
-    @Option(names = "--scale", description = "multiplies the rates, about 570 spans a second")
+    @Option(names = "--scale", description = "multiplies the rates, about 570 spans per second")
     private double scale = 1;
 
     private record Sample(double heapMegabytes, long openFiles) {}

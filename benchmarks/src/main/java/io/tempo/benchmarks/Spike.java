@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
 @Command(
         name = "spike",
         description =
-                "Sends spans and opens a trace each second: first in calm, then while clients ask"
-                        + " random queries of the investigation.")
+                "Sends spans and opens a trace each second: first without other load, then while"
+                        + " clients send random queries of the investigation.")
 final class Spike implements Callable<Integer> {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -33,16 +33,16 @@ final class Spike implements Callable<Integer> {
 
     @Mixin private BusyHoursOptions options;
 
-    @Option(names = "--rate", description = "spans a second")
+    @Option(names = "--rate", description = "spans per second")
     private int rate = 5_000;
 
-    @Option(names = "--clients", description = "that ask during the spike")
+    @Option(names = "--clients", description = "clients that query during the spike")
     private int clients = 12;
 
-    @Option(names = "--seconds", description = "of the warm-up, of the calm and of the spike, each")
+    @Option(names = "--seconds", description = "seconds of each phase: warm-up, calm and spike")
     private int seconds = 40;
 
-    @Option(names = "--own", description = "also ask the queries that Tempo lacks")
+    @Option(names = "--own", description = "also send the queries that Tempo lacks")
     private boolean own;
 
     @Override

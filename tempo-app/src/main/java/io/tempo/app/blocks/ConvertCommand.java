@@ -71,7 +71,7 @@ final class ConvertCommand extends StorageCommand {
             })
     private List<DedicatedColumn> columns;
 
-    @Option(names = "--json", description = "print the metas of the new blocks as JSON")
+    @Option(names = "--json", description = "print the metadata of the new blocks as JSON")
     private boolean json;
 
     /** Where new blocks go. */

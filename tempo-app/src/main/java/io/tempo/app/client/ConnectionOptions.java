@@ -48,7 +48,7 @@ public final class ConnectionOptions {
             names = "--timeout",
             defaultValue = "30s",
             paramLabel = "DURATION",
-            description = "how long to wait for the answer (default: ${DEFAULT-VALUE})")
+            description = "how long to wait for the response (default: ${DEFAULT-VALUE})")
     private String timeout;
 
     /** The tenant; null if none was given. */

@@ -17,8 +17,8 @@ public final class TokenOption {
             names = "--token",
             paramLabel = "SECRET",
             description =
-                    "the token, if the server asks for one (default: TEMPO_TOKEN, which other"
-                            + " users cannot see in the list of processes)")
+                    "the token, if the server requires one (default: TEMPO_TOKEN, which other users"
+                            + " cannot see in the list of processes)")
     private String token;
 
     /** The value of the {@code Authorization} header, if a token was given. */

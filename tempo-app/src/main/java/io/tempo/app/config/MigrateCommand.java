@@ -21,10 +21,10 @@ import java.util.concurrent.Callable;
         name = "migrate",
         mixinStandardHelpOptions = true,
         description = {
-            "Prints a configuration file of Tempo 2.x, or its file of per-tenant limits, as one of"
+            "Prints a configuration file of Tempo 2.x, or its per-tenant overrides, converted to"
                     + " Tempo 3, without its comments.",
-            "Standard error lists the changes. The status is 1 if the file has unknown keys, or the"
-                    + " result still has errors."
+            "Standard error lists the changes. The exit code is 1 if the file has unknown keys, or"
+                    + " the result still has errors."
         })
 final class MigrateCommand implements Callable<Integer> {
 

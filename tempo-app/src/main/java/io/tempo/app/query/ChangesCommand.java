@@ -19,7 +19,7 @@ import java.time.Instant;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Says which operations got slower, fail more, or are called more or less often.",
+            "Shows which operations got slower, fail more, or are called more or less often.",
             "The baseline is the time just before --start; with --baseline, the same time range."
         })
 final class ChangesCommand extends SelectionCommand {

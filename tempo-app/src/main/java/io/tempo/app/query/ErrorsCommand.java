@@ -19,7 +19,7 @@ import java.io.PrintWriter;
         name = "errors",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Groups errors by where and how they began, and says who is affected.")
+        description = "Groups errors by where and how they began, and shows who is affected.")
 final class ErrorsCommand extends SelectionCommand {
 
     @Option(

@@ -18,7 +18,7 @@ import java.util.List;
         name = "incidents",
         mixinStandardHelpOptions = true,
         sortOptions = false,
-        description = "Says what went wrong, from when to when, and why.")
+        description = "Lists incidents, with their times and root causes.")
 final class IncidentsCommand extends SelectionCommand {
 
     @Option(

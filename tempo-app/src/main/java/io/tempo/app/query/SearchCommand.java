@@ -39,7 +39,7 @@ final class SearchCommand extends ApiCommand {
     @Option(
             names = "--limit",
             defaultValue = "20",
-            description = "how many traces at most (default: ${DEFAULT-VALUE})")
+            description = "maximum number of traces (default: ${DEFAULT-VALUE})")
     private int limit;
 
     @Option(
@@ -51,7 +51,7 @@ final class SearchCommand extends ApiCommand {
     @Option(
             names = "--page",
             paramLabel = "TOKEN",
-            description = "go on where the same search has ended, with the token that it printed")
+            description = "continue a search, with the page token that it printed")
     private String page = "first";
 
     private TypedQuery.Meant meant;

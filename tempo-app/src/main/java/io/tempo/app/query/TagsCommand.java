@@ -33,7 +33,7 @@ final class TagsCommand extends ApiCommand {
     @Option(names = "--query", description = "only names of the spans that match this TraceQL")
     private String query;
 
-    @Option(names = "--limit", description = "how many names of a scope at most (default: all)")
+    @Option(names = "--limit", description = "maximum number of names per scope (default: all)")
     private Integer limit;
 
     @Override

@@ -37,7 +37,7 @@ final class ValuesCommand extends ApiCommand {
     @Option(names = "--query", description = "only values of the spans that match this TraceQL")
     private String query;
 
-    @Option(names = "--limit", description = "how many values at most (default: all)")
+    @Option(names = "--limit", description = "maximum number of values (default: all)")
     private Integer limit;
 
     @Override

@@ -57,14 +57,14 @@ public final class RedactCommand implements Callable<Integer> {
             names = "--start",
             paramLabel = "TIME",
             converter = TimeExpression.Converter.class,
-            description = "only traces that end later: now-7d, RFC 3339, …")
+            description = "only traces that end after this time: now-7d, RFC 3339, …")
     private TimeExpression start;
 
     @Option(
             names = "--end",
             paramLabel = "TIME",
             converter = TimeExpression.Converter.class,
-            description = "only traces that begin before")
+            description = "only traces that begin before this time")
     private TimeExpression end;
 
     @Option(names = "--dry-run", description = "only count the traces; waits for the count")

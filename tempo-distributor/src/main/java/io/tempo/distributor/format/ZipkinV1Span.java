@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A span of Zipkin's version 1 in any of its encodings, and its mapping to OTLP, which {@code
- * docs/internals/span-mapping.md} lists. A decoder sets the fields, then calls {@link #addTo} once. A span with
- * the annotations of both a client and a server becomes two.
+ * docs/internals/span-mapping.md} lists. A decoder sets the fields, then calls {@link #addTo} once.
+ * A span with the annotations of both a client and a server becomes two.
  */
 final class ZipkinV1Span {
 

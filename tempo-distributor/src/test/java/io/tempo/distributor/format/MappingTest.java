@@ -22,7 +22,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
-/** The rules of {@code docs/internals/span-mapping.md} by which Zipkin's and Jaeger's spans become OTLP. */
+/**
+ * The rules of {@code docs/internals/span-mapping.md} by which Zipkin's and Jaeger's spans become
+ * OTLP.
+ */
 class MappingTest {
 
     private static List<FlatSpan> zipkin(boolean parseTags, String fields) throws RequestException {

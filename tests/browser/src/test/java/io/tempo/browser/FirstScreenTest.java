@@ -141,7 +141,7 @@ class FirstScreenTest {
         browser.see(".durations [aria-label^=traces]", "");
         browser.see(".summary", "39 failed of 1,449 requests");
         browser.run("window.fail(new Error('busy'))");
-        browser.see(".overview .problem", "The chart has less detail: The server does not answer");
+        browser.see(".overview .problem", "The chart has less detail: The server does not respond");
         browser.see(".heat", "");
     }
 
