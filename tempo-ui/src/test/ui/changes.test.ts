@@ -1,10 +1,11 @@
-import type { FieldValues, Finding } from '../../main/ui/api/changes';
+import type { ChangedAttributes, Changes, FieldValues, Finding } from '../../main/ui/api/changes';
 import { FAILED_REQUESTS } from '../../main/ui/query/conditions';
 import { sidesOf } from '../../main/ui/query/sides';
 import type { View } from '../../main/ui/state/url';
 import { ranked } from '../../main/ui/views/changes/attributes';
 import { folded } from '../../main/ui/views/changes/consequences';
 import { comparisonOf } from '../../main/ui/views/changes/differences';
+import { withAttributes } from '../../main/ui/views/changes/useAttributes';
 import { equal, test } from './testing';
 
 function sides(view: View): string[] {
@@ -108,4 +109,19 @@ test("a caller's self time, and calls that an error removes, fold under their ca
     'fewer_calls 0',
     'fewer_calls 0',
   ]);
+});
+
+test('attributes outlast a refresh of the comparison, but not a new first finding', () => {
+  const changes = (...queries: string[]) =>
+    ({ findings: queries.map((query) => ({ query, kind: 'errors' })), warnings: [] }) as unknown as Changes;
+  const shared = [[{ key: 'zone' }], [{ key: 'pod' }]];
+  const read = {
+    of: changes('a', 'b'),
+    attributes: { shared, values: [], warnings: [] } as unknown as ChangedAttributes,
+  };
+  equal(
+    withAttributes(changes('a', 'c', 'b'), read)?.findings.map((finding) => finding.shared[0]?.key ?? ''),
+    ['zone', '', 'pod'],
+  );
+  equal(withAttributes(changes('c', 'a'), read), undefined);
 });

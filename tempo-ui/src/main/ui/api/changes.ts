@@ -89,10 +89,10 @@ export interface Changes {
   /** The most important first. */
   findings: Finding[];
   omittedFindings: number;
-  /** Of the leading operations, if they were asked for. */
+  /** Of the leading operations. */
   values: OperationValues[];
-  /** Whether `values`, and `shared` of the findings, are empty only because no attributes were read. */
-  attributesOmitted: boolean;
+  /** Set while `values`, and `shared` of the findings, are empty only because no attributes were read. */
+  attributePlan?: string | null;
   current: SideFigures;
   baseline: SideFigures;
   /** Depth first. */
@@ -101,20 +101,29 @@ export interface Changes {
   warnings: string[];
 }
 
-/** Compares two sides. Reading their attributes takes longer than all the rest. */
-export function changesOf({ current, baseline }: Sides, signal: AbortSignal, withAttributes = false): Promise<Changes> {
-  return askJson(
-    'api/changes',
-    {
-      q: current.query,
-      ...current.range,
-      ...sharing(),
-      baselineQ: baseline.query,
-      baselineStart: baseline.range.start,
-      baselineEnd: baseline.range.end,
-      attributes: 'false',
-      [withAttributes ? 'values' : 'quick']: 'true',
-    },
-    signal,
-  );
+/** The response of `/api/changes/attributes`. */
+export interface ChangedAttributes extends Pick<Changes, 'values' | 'warnings'> {
+  /** Of the first findings, in their order. */
+  shared: Finding['shared'][];
+}
+
+/** Compares two sides, without their attributes. */
+export function changesOf(sides: Sides, signal: AbortSignal): Promise<Changes> {
+  return askJson('api/changes', { ...parametersOf(sides), attributes: 'false', quick: 'true' }, signal);
+}
+
+/** Reads the attributes for a comparison of two sides. */
+export function changedAttributesOf(sides: Sides, plan: string, signal: AbortSignal): Promise<ChangedAttributes> {
+  return askJson('api/changes/attributes', { ...parametersOf(sides), plan }, signal);
+}
+
+function parametersOf({ current, baseline }: Sides) {
+  return {
+    q: current.query,
+    ...current.range,
+    ...sharing(),
+    baselineQ: baseline.query,
+    baselineStart: baseline.range.start,
+    baselineEnd: baseline.range.end,
+  };
 }

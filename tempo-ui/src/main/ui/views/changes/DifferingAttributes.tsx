@@ -36,9 +36,9 @@ export function DifferingAttributes({ changes, sides, failure, view }: Props) {
       ) : failure !== undefined ? (
         <Problem failure={failure} part="The attributes were not compared" />
       ) : (
-        changes.attributesOmitted && <Loading text="Comparing the attributes …" />
+        changes.attributePlan && <Loading text="Comparing the attributes …" />
       )}
-      {shown.length === 0 && !changes.attributesOmitted && (
+      {shown.length === 0 && !changes.attributePlan && (
         <p class="hint">No attribute sets the two sides apart as a whole, beyond chance and the outcome itself.</p>
       )}
       <div class="differences">

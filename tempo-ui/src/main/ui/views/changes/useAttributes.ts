@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 
-import { changesOf, type Changes, type Sides } from '../../api/changes';
+import { changedAttributesOf, type ChangedAttributes, type Changes, type Finding, type Sides } from '../../api/changes';
 import { useAnswer, type Answer } from '../../state/answer';
 import { byClock } from '../../state/clock';
 
@@ -19,35 +19,52 @@ export function isComparable({ current, baseline }: Changes): boolean {
  * Loads the attributes that a comparison lacks. The value is the comparison with them, or as it was until they arrive.
  */
 export function useAttributes(compared: Compared | undefined): Answer<Compared> {
-  const lacking = compared?.changes.attributesOmitted && isComparable(compared.changes) ? compared : undefined;
+  const lacking = compared?.changes.attributePlan && isComparable(compared.changes) ? compared : undefined;
   const { value, failure, running } = useAnswer(
-    async (signal) => lacking && { of: lacking, full: await changesOf(lacking.sides, signal, true) },
+    async (signal) =>
+      lacking && {
+        of: lacking.changes,
+        attributes: await changedAttributesOf(lacking.sides, lacking.changes.attributePlan!, signal),
+      },
     [lacking],
   );
   // When the clock moves the range, the attributes stay until the next ones arrive.
   const isByClock = useMemo(byClock, [lacking]);
-  const full = lacking && (value?.of === lacking || isByClock) ? value?.full : undefined;
-  const merged = useMemo(
-    () => (compared && full ? { ...compared, changes: withAttributes(compared.changes, full) } : compared),
-    [compared, full],
-  );
+  const merged = useMemo(() => {
+    const changes =
+      lacking && value && (value.of === lacking.changes || isByClock) && withAttributes(lacking.changes, value);
+    return changes ? { ...lacking, changes } : undefined;
+  }, [lacking, value]);
   return {
-    value: merged,
+    value: merged ?? compared,
     failure: lacking && failure,
-    running: lacking !== undefined && !full && (running || failure === undefined),
+    running: lacking !== undefined && !merged && (running || failure === undefined),
   };
 }
 
-/** The findings stay as they were read, although spans may have arrived between the two responses. */
-function withAttributes(changes: Changes, full: Changes): Changes {
+/**
+ * Adds the attributes that were read for a comparison, which may be an earlier one. Undefined if that had another first
+ * finding, as before a new incident: its attributes would mislead.
+ */
+export function withAttributes(
+  changes: Changes,
+  { of, attributes }: { of: Changes; attributes: ChangedAttributes },
+): Changes | undefined {
+  if (!isSame(changes.findings[0], of.findings[0])) {
+    return undefined;
+  }
   return {
     ...changes,
     findings: changes.findings.map((finding) => ({
       ...finding,
-      shared: full.findings.find(({ query, kind }) => query === finding.query && kind === finding.kind)?.shared ?? [],
+      shared: attributes.shared[of.findings.findIndex((other) => isSame(finding, other))] ?? [],
     })),
-    values: full.values,
-    attributesOmitted: false,
-    warnings: [...new Set([...changes.warnings, ...full.warnings])],
+    values: attributes.values,
+    attributePlan: undefined,
+    warnings: [...new Set([...changes.warnings, ...attributes.warnings])],
   };
+}
+
+function isSame(a?: Finding, b?: Finding): boolean {
+  return a?.query === b?.query && a?.kind === b?.kind;
 }

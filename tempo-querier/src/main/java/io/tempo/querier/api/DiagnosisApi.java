@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.HttpStatus;
 
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.diagnosis.Selection;
+import io.tempo.querier.diagnosis.changes.AttributePlan;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
@@ -176,6 +177,22 @@ final class DiagnosisApi {
                             ? changes.quickReport()
                             : changes.report(withAttributes, withValues);
                 });
+    }
+
+    AttributePlan.Report changedAttributes(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        Selection current = selection(parameters, caller);
+        Selection baseline = baseline(parameters, current, caller);
+        AttributePlan plan;
+        try {
+            plan = AttributePlan.parse(parameters.text("plan").orElse(""));
+        } catch (IllegalArgumentException _) {
+            throw ApiException.badRequest(
+                    "invalid plan: expected the attributePlan that /api/changes returns with"
+                            + " quick=true");
+        }
+        return answer(
+                parameters, caller, current, session -> plan.read(session, current, baseline));
     }
 
     ServiceMap map(Parameters parameters, Caller caller) throws ApiException, InterruptedException {

@@ -119,6 +119,7 @@ public final class QueryApi implements AutoCloseable {
         add(server, api + "/errors", page(diagnosis::errors));
         add(server, api + "/errors/{group}", page(diagnosis::impact));
         add(server, api + "/changes", page(diagnosis::changes));
+        add(server, api + "/changes/attributes", page(diagnosis::changedAttributes));
         add(server, api + "/sampling", page(diagnosis::sampling));
         add(server, api + "/settled", page(diagnosis::settled));
         add(server, api + "/requests", page(diagnosis::requests));

@@ -8,8 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Sets;
 
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.changes.AttributePlan;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.count.ListOrphans;
+import io.tempo.querier.diagnosis.count.SampleCallTrees;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 import io.tempo.querier.diagnosis.incident.Incidents;
@@ -20,6 +24,8 @@ import io.tempo.querier.job.RowsTask;
 import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Instant;
 import java.util.Collections;
@@ -95,14 +101,83 @@ class QuickIncidentsTest {
         assertThat(quick.incidents()).hasSize(1).isEqualTo(full.incidents());
         assertThat(quick.changes())
                 .usingRecursiveComparison()
-                .ignoringFields("findings.shared", "values", "attributesOmitted")
+                .ignoringFields("findings.shared", "values", "attributePlan")
                 .isEqualTo(full.changes());
 
-        assertThat(quick.changes().attributesOmitted()).isTrue();
-        assertThat(full.changes().attributesOmitted()).isFalse();
+        assertThat(quick.changes().attributePlan()).isNotEmpty();
+        assertThat(full.changes().attributePlan()).isNull();
         assertThat(full.changes().values()).isNotEmpty();
         ChangeReport.Finding finding = full.changes().findings().getFirst();
         assertThat(finding.shared().getFirst().values().getFirst().value()).isEqualTo("zone-0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{ name = `check` }"})
+    void theAttributesOfAComparisonAreReadWithoutRepeatingIt(String query) throws Exception {
+        SpanSource source = orders(9, MINUTES);
+        Selection current = Selection.of(query, START + 540, PAGE.endSeconds());
+        Selection baseline = Selection.of(query, START, START + 539);
+        String plan =
+                source.ask(
+                                NOW,
+                                session ->
+                                        Changes.between(session, current, baseline).quickReport())
+                        .attributePlan();
+        rounds.clear();
+
+        AttributePlan.Report read =
+                source.ask(
+                        NOW, session -> AttributePlan.parse(plan).read(session, current, baseline));
+
+        assertThat(rounds)
+                .noneMatch(
+                        one ->
+                                one instanceof RowsTask rows
+                                        && rows.question() instanceof SampleCallTrees);
+        if (query.isEmpty()) {
+            assertThat(joins()).isZero();
+        }
+        ErrorImpact.Value zone = read.shared().getFirst().getFirst().values().getFirst();
+        assertThat(List.of(zone.value(), zone.share(), zone.othersShare()))
+                .isEqualTo(List.of("zone-0", 1.0, 0.0));
+        ChangeReport full =
+                source.ask(
+                        NOW,
+                        session -> Changes.between(session, current, baseline).report(false, true));
+        assertThat(read.shared().getFirst()).isEqualTo(full.findings().getFirst().shared());
+        assertThat(read.values()).isNotEmpty().isEqualTo(full.values());
+
+        // The traces may have expired since.
+        Selection later = current.during(START + 90_000, START + 90_060);
+        assertThat(
+                        source.ask(
+                                        NOW,
+                                        session ->
+                                                AttributePlan.parse(plan)
+                                                        .read(session, later, later))
+                                .shared())
+                .allMatch(List::isEmpty);
+    }
+
+    @Test
+    void aSampleIsNotUsedToDecideWhetherAnEarlierSilenceConcernsTheFilter() throws Exception {
+        SpanSource source = orders(9, MINUTES);
+        for (int minute = 0; minute < MINUTES; minute++) {
+            if (minute != 5 && minute != 6) {
+                source.add(START + 60L * minute, 120, server("mail", 1));
+            }
+        }
+        source.add(START + 250, 1, server("mail", 1).with("zone", "zone-1"));
+        Selection late = Selection.of("{ span.zone != nil }", START + 480, PAGE.endSeconds());
+
+        IncidentReport quick =
+                source.ask(NOW, session -> Incidents.findQuickly(session, late, Set.of()));
+
+        // The baseline begins after the silence.
+        assertThat(quick.incidents())
+                .singleElement()
+                .extracting(one -> one.compared().baselineStart())
+                .isEqualTo(START + 430);
     }
 
     @Test

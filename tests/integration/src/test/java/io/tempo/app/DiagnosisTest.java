@@ -211,6 +211,8 @@ class DiagnosisTest {
 
     @Test
     void mistakesAreNamed() throws Exception {
+        assertThat(refusal("/api/changes/attributes")).contains("invalid plan", "attributePlan");
+        assertThat(refusal("/api/changes/attributes?plan=%25")).contains("invalid plan");
         assertThat(refusal("/api/changes?baselineStart=5")).contains("baseline", "together");
         assertThat(refusal("/api/changes?" + parameter("baselineQ", "{")))
                 .contains("baseline", "parse");

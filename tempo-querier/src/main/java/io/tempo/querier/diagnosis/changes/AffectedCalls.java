@@ -4,19 +4,14 @@ import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.Selection;
-import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.population.DiagnosisSession;
-import io.tempo.querier.diagnosis.population.Population;
 import io.tempo.querier.diagnosis.statistics.RankScore;
 
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The slow or failed calls behind a {@link Difference}. It compares them with the other calls of
- * the same operation, and with the time before.
- */
+/** The slow or failed calls behind a {@link Difference}. It compares them with the time before. */
 final class AffectedCalls {
 
     /**
@@ -60,13 +55,8 @@ final class AffectedCalls {
                 .map(visit -> new AffectedCalls(session, difference, visit));
     }
 
-    /**
-     * Returns the attributes that distinguish the slow or failed calls from the operation's other
-     * calls, the largest difference first.
-     */
-    List<ErrorImpact.Field> shared(Population population, ChangeReport.Example span)
-            throws InterruptedException {
-        return calls.shared(population, span);
+    BadCalls calls() {
+        return calls;
     }
 
     /**

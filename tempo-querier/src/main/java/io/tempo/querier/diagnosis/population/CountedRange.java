@@ -337,6 +337,11 @@ public final class CountedRange {
                 session, new Sampled(sampled.sampler, sampled.limit, sample), extent);
     }
 
+    /** Returns the traces to read; {@link #listed} may find that fewer can be joined. */
+    TraceRange planned() {
+        return planned;
+    }
+
     /** Returns whether only a sample of the blocks is read. */
     public boolean isSampled() {
         return sampled != null;
