@@ -12,7 +12,7 @@ import { QueryBar } from '../../query/QueryBar';
 import { againstOf, asksForErrors, sidesOf } from '../../query/sides';
 import { filledPart, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
-import { useTicks } from '../../state/clock';
+import { byClock, useTicks } from '../../state/clock';
 import { rangeOf, type Range } from '../../state/range';
 import { useView, type View } from '../../state/url';
 import { CANCELLED } from '../../state/work';
@@ -71,7 +71,11 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
       : opensOnIncident && incidents[0]
         ? { ...address, ...comparing(incidents[0]) }
         : address;
-  const waits = (isFitting && !view.basestart) || (opensOnIncident && (found.running || found.failure === CANCELLED));
+  // The first render of another query or range still has the incidents of the last one, which must not be compared.
+  const isByClock = useMemo(byClock, [query, range]);
+  const isOutdated = found.value !== undefined && (found.value.query !== query || found.value.range !== range);
+  const isSearching = found.running || (isOutdated && !isByClock);
+  const waits = (isFitting && !view.basestart) || (opensOnIncident && (isSearching || found.failure === CANCELLED));
   // When the clock moves the range, the comparison follows once its incidents are known.
   const compared = (opensOnIncident && found.value?.range) || range;
   const sides = waits ? undefined : sidesOf(view, compared);
@@ -105,7 +109,7 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
         <Problem failure={found.failure} part="Not checked for incidents" />
       )}
 
-      {!value && (running || (waits && (isFitting || found.running))) && <Loading text="Comparing …" />}
+      {!value && (running || (waits && (isFitting || isSearching))) && <Loading text="Comparing …" />}
       {failure !== undefined && <Problem failure={failure} />}
       <Warnings texts={[...new Set([...(found.value?.warnings ?? []), ...(value?.changes.warnings ?? [])])]} />
       {value && (
