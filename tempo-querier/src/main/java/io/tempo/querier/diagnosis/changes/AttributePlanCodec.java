@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.changes;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
+import com.google.common.io.BaseEncoding;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 
@@ -18,7 +19,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.DeflaterOutputStream;
@@ -57,7 +57,7 @@ final class AttributePlanCodec {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+        return BaseEncoding.base64Url().omitPadding().encode(bytes.toByteArray());
     }
 
     private static void write(Operation operation, CodedOutputStream out) throws IOException {
@@ -67,7 +67,7 @@ final class AttributePlanCodec {
 
     /** The text is a client's input, so it may ask for no more work than a comparison does. */
     static AttributePlan decode(String text) {
-        byte[] bytes = Base64.getUrlDecoder().decode(text);
+        byte[] bytes = BaseEncoding.base64Url().decode(text);
         try (InputStream inflated = new InflaterInputStream(new ByteArrayInputStream(bytes))) {
             CodedInputStream in = CodedInputStream.newInstance(inflated.readNBytes(MAX_BYTES));
             checkArgument(in.readUInt32() == VERSION, "unknown version");
