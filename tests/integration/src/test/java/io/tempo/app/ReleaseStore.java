@@ -158,6 +158,7 @@ record ReleaseStore(Path folder, long startSeconds) {
                 server: {http_listen_address: 127.0.0.1, http_listen_port: %d,
                   grpc_listen_address: 127.0.0.1, grpc_listen_port: 0}
                 distributor:
+                  exceptions_from_logs: true
                   receivers: {otlp: {protocols: {http: {endpoint: "127.0.0.1:%d"}}}}
                 backend_scheduler:
                   maintenance_interval: 500ms

@@ -8,6 +8,8 @@ import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.logs.v1.LogsData;
+import io.opentelemetry.proto.logs.v1.SeverityNumber;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
@@ -20,6 +22,7 @@ import io.tempo.core.testing.SharedBroker;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
@@ -120,6 +123,7 @@ overrides:
             root(cut).addAttributes(ReleaseStore.attribute("statement", "x".repeat(3000)));
             tempo.send("truncated", cut.build());
             tempo.merge("merged");
+            tempo.sendWithLog("exception");
             tempo.send("day", 10, 19);
             large(tempo);
             tempo.redact("redacted");
@@ -130,6 +134,7 @@ overrides:
                                     .contains("deleting"));
             await("single/store/expired", "expired.json", 1);
             await("single/store/@index/day", "\\.idx", 1);
+            await("single/store/exception", "/meta.json", 1);
             tempo.process.terminate();
         }
     }
@@ -302,8 +307,10 @@ overrides:
                             .filter(candidate -> "logged".equals(candidate.key()))
                             .findFirst()
                             .orElseThrow();
-            assertThat(record.headers()).as("headers would have to be archived too").isEmpty();
             Files.write(store.folder().resolve("kafka/record"), record.value());
+            for (Header header : record.headers()) {
+                Files.write(store.folder().resolve("kafka/header." + header.key()), header.value());
+            }
         }
     }
 
@@ -366,6 +373,26 @@ overrides:
                 request.mergeFrom(store.trace(number));
             }
             send(tenant, request.build());
+        }
+
+        /** Sends traces 1 to 4, and an exception that the failed call of trace 1 has logged. */
+        void sendWithLog(String tenant) throws Exception {
+            ResourceSpans stock = store.trace(1).getResourceSpans(1);
+            Span call = stock.getScopeSpans(0).getSpans(0);
+            LogsData.Builder logs = LogsData.newBuilder();
+            logs.addResourceLogsBuilder()
+                    .setResource(stock.getResource())
+                    .addScopeLogsBuilder()
+                    .addLogRecordsBuilder()
+                    .setTraceId(call.getTraceId())
+                    .setSpanId(call.getSpanId())
+                    .setTimeUnixNano(call.getEndTimeUnixNano())
+                    .setSeverityNumber(SeverityNumber.SEVERITY_NUMBER_ERROR)
+                    .addAttributes(ReleaseStore.attribute("exception.type", "OutOfStock"));
+            byte[] body = logs.build().toByteArray();
+            var response = client.post("/v1/logs", "application/x-protobuf", body, headers(tenant));
+            assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+            send(tenant, 1, 4);
         }
 
         /** Stores traces 1 to 4 in two blocks, and waits for their merge. */

@@ -11,6 +11,7 @@ import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
+import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.peers.Handover;
@@ -26,6 +27,7 @@ import io.tempo.core.testing.SharedBroker;
 
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.xerial.snappy.Snappy;
 
 import java.io.IOException;
+import java.lang.module.ModuleDescriptor.Version;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.http.HttpResponse;
@@ -213,7 +216,12 @@ final class ReleaseStoresTest {
                                 new StringSerializer(),
                                 new ByteArraySerializer())) {
             byte[] record = Files.readAllBytes(folder.resolve("kafka/record"));
-            producer.send(new ProducerRecord<>(topic, 0, "logged", record)).get();
+            var sent = new ProducerRecord<>(topic, 0, "logged", record);
+            for (Path header : store.files("kafka", "/header\\.\\w+")) {
+                String name = header.getFileName().toString().replace("header.", "");
+                sent.headers().add(name, Files.readAllBytes(header));
+            }
+            producer.send(sent).get();
             Eventually.passes(
                     "the record is in a block",
                     () -> assertThat(store.files("kafka/store/logged", "/meta.json")).hasSize(1));
@@ -228,7 +236,38 @@ final class ReleaseStoresTest {
     }
 
     static Stream<String> releasesSince06() throws IOException {
-        return releases().stream().filter(release -> !release.equals("0.5"));
+        return releasesSince("0.6");
+    }
+
+    static Stream<String> releasesSince09() throws IOException {
+        return releasesSince("0.9");
+    }
+
+    private static Stream<String> releasesSince(String first) throws IOException {
+        return releases().stream()
+                .filter(release -> Version.parse(release).compareTo(Version.parse(first)) >= 0);
+    }
+
+    @ParameterizedTest
+    @MethodSource("releasesSince09")
+    void aLoggedExceptionIsFoundButIsNoSpan(String release) throws Exception {
+        unpack(release);
+        try (var tempo = new Server("single", "empty", FOLDER)) {
+            tempo.finds("exception", "{ event.exception.type = \"OutOfStock\" }", 1);
+            tempo.counts("exception", "{ }", 8);
+        }
+    }
+
+    /** Otherwise a retry that reaches an upgraded distributor would count twice. */
+    @ParameterizedTest
+    @MethodSource("releasesSince09")
+    void aRecordKeepsItsFingerprint(String release) throws Exception {
+        unpack(release);
+        Header header =
+                RepeatedRecords.header(
+                        "logged".getBytes(StandardCharsets.UTF_8),
+                        Files.readAllBytes(folder.resolve("kafka/record")));
+        assertThat(folder.resolve("kafka/header." + header.key())).hasBinaryContent(header.value());
     }
 
     @ParameterizedTest
