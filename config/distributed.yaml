@@ -63,7 +63,7 @@ storage:
 overrides:
   defaults:
     # These default limits apply to each tenant; raise them for a large one.
-    # ingestion: {rate_limit_bytes: 30000000, burst_size_bytes: 30000000, max_traces_per_user: 10000}
+    # ingestion: {rate_limit_bytes: 30000000, burst_size_bytes: 30000000}
     # For -target=metrics-generator: docs/metrics-from-traces.md
     metrics_generator:
       processors: [service-graphs, span-metrics]
