@@ -161,6 +161,25 @@ class ExplainTest {
     }
 
     @Test
+    void queryIsAcceptedInPlaceOfQ() throws Exception {
+        for (String query : List.of("{ status = error } | rate()", "{ status = error }")) {
+            JsonNode report =
+                    client.json("/api/query/explain?query=" + TestTempo.encode(query) + window);
+            assertThat(texts(report.path("plan").path("conditions")))
+                    .as(query)
+                    .containsExactly("status = error");
+            assertThat(report.path("plan")).isEqualTo(explain(query, window).path("plan"));
+        }
+    }
+
+    @Test
+    void qTakesPrecedenceOverQuery() throws Exception {
+        String ignored = "&query=" + TestTempo.encode("{ kind = server } | rate()");
+        JsonNode report = explain("{ status = error }", ignored + window);
+        assertThat(report.path("query").asText()).isEqualTo("{ status = error }");
+    }
+
+    @Test
     void wrongRequestsAreRefused() throws Exception {
         for (String path :
                 new String[] {
