@@ -5,8 +5,6 @@ import com.linecorp.armeria.common.HttpResponse;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.traceql.TraceQl;
 
-import java.util.Optional;
-
 /**
  * {@code /api/query/explain}: does what a search or a metrics query would do, and answers what was
  * looked at for it, what was left out, and why. A metrics query is one over intervals, or with
@@ -25,21 +23,22 @@ final class ExplainApi {
     }
 
     HttpResponse explain(ApiCall call) throws Exception {
-        Parameters parameters = call.parameters();
+        String query = MetricsParameters.queryText(call.parameters());
+        // A search reads only q, and would otherwise run unfiltered.
+        Parameters parameters = call.parameters().with("q", query);
         boolean instant = parameters.bool("instant", false);
         Explained explained =
-                isMetrics(parameters)
+                isMetrics(query)
                         ? metrics.explained(parameters, instant, call.caller())
                         : search.explained(parameters, call.caller());
         return explained.report(call.format());
     }
 
-    private boolean isMetrics(Parameters parameters) throws ApiException {
-        Optional<String> query = parameters.text("q");
+    private boolean isMetrics(String query) throws ApiException {
         if (query.isEmpty()) {
             return false;
         }
-        SearchParameters.checkSize(query.get(), config);
-        return TraceQl.parse(query.get()).isMetrics();
+        SearchParameters.checkSize(query, config);
+        return TraceQl.parse(query).isMetrics();
     }
 }

@@ -71,7 +71,7 @@ record MetricsParameters(
         if (metrics.maxResponseSeries() != 0) {
             maxSeries = atMost(maxSeries, metrics.maxResponseSeries());
         }
-        String query = parameters.text("q").or(() -> parameters.text("query")).orElse("");
+        String query = queryText(parameters);
         if (query.isEmpty()) {
             throw ApiException.badRequest(
                     "invalid q: expected a TraceQL metrics query such as {} | rate(), got none");
@@ -91,6 +91,11 @@ record MetricsParameters(
         }
         int maxExemplars = atMost(exemplars(parameters), metrics.maxExemplars());
         return new MetricsParameters(query, axis, false, exact, maxExemplars, maxSeries);
+    }
+
+    /** The parameter {@code q}, or else {@code query}; empty if neither is given. */
+    static String queryText(Parameters parameters) {
+        return parameters.text("q").or(() -> parameters.text("query")).orElse("");
     }
 
     private static Duration since(Parameters parameters) throws ApiException {
