@@ -1,7 +1,7 @@
 # Monolithic mode with three replicas behind a proxy, with an S3 store, Prometheus and Grafana:
 #   docker compose -f docker/compose.peers.yaml up
 # Send spans to localhost:4317 (OTLP/gRPC) or localhost:4318 (OTLP/HTTP). The web UI is on
-# http://localhost:3200, Grafana on http://localhost:3000. The instances have no volumes: remove one
+# http://localhost:3200, Grafana on http://localhost:3000. The replicas have no volumes: remove one
 # with `docker compose -f docker/compose.peers.yaml rm -sf tempo-2`, or kill it, and nothing is lost.
 # For a trial, not for production: one disk behind the store, no TLS, and a password written here.
 name: tempo-peers

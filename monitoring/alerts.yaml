@@ -131,28 +131,28 @@ groups:
         for: 15m
         labels: {severity: critical}
         annotations:
-          summary: "No process merges or deletes blocks"
+          summary: "No backend-scheduler is active, so compaction and retention have stopped"
       - alert: TempoCompactionBehind
         expr: >-
           max by (tenant) (tempodb_compaction_outstanding_blocks) > 250
         for: 3h
         labels: {severity: warning}
         annotations:
-          summary: "Blocks of tenant {{ $labels.tenant }} pile up"
+          summary: "Compaction of tenant {{ $labels.tenant }} is falling behind"
       - alert: TempoBlocksNotMerged
         expr: >-
           max by (tenant) (tempodb_compaction_unmerged_age_seconds) > 7200
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "New blocks of tenant {{ $labels.tenant }} have not been merged for hours"
+          summary: "New blocks of tenant {{ $labels.tenant }} have not been compacted for hours"
       - alert: TempoBlocksSetAside
         expr: >-
           max by (tenant) (tempo_backend_scheduler_blocks_set_aside) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "Blocks of tenant {{ $labels.tenant }} cannot be merged"
+          summary: "Blocks of tenant {{ $labels.tenant }} cannot be compacted"
       - alert: TempoRetentionAboutToDelete
         expr: >-
           max by (tenant, cause) (tempodb_retention_held_blocks) > 0
@@ -216,7 +216,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "An instance is missing, so answers are partial"
+          summary: "A replica is missing, so query results are partial"
       - alert: TempoPeerLogFailing
         expr: >-
           rate(tempo_peers_log_failed_writes_total[5m]) > 0
@@ -230,7 +230,7 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "The log of a dead instance cannot be recovered"
+          summary: "The log of a failed replica cannot be recovered"
       - alert: TempoPeerSpansLost
         expr: >-
           sum by (job) (increase(tempo_peers_log_lost_objects_total[1h]) > 0

@@ -28,7 +28,7 @@ liveStore:
   enabled: true
   replicas: 3    # in each zone
   resources: {limits: {memory: 1Gi}}
-  # With one zone, answers are partial while a live-store restarts. Check that your release of the chart has this key.
+  # With one zone, results are partial while a live-store restarts. Check that your release of the chart has this key.
   zoneAwareReplication:
     enabled: true
     zones: [{name: zone-a}, {name: zone-b}]

@@ -58,7 +58,7 @@ defaults:
   nodeSelector: {}
   tolerations: []
   # If true, an upgrade leaves running pods alone. Hold one zone of live-stores while the other restarts;
-  # answers are partial if both do.
+  # query results are partial if both do.
   hold: false
 
 single: {}

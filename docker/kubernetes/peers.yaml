@@ -73,7 +73,7 @@ spec:
         - name: scratch
           emptyDir: {}
 ---
-# Instances call each other by pod address, so port 9095 needs no service.
+# Replicas call each other by pod address, so port 9095 needs no service.
 apiVersion: v1
 kind: Service
 metadata:
@@ -95,7 +95,7 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: tempo}
 ---
-# Only instances may call port 9095.
+# Only replicas may call port 9095.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

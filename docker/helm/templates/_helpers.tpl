@@ -50,7 +50,7 @@ live_store:
   ring: {instance_id: "${POD_NAME}", instance_addr: "${POD_NAME}.{{ .Release.Name }}-live-store"}
   readiness_target_lag: 10s
   {{- if gt (len (include "tempo.zones" . | fromJsonArray)) 1 }}
-  # Another zone answers while these partitions wait for their pod.
+  # Another zone serves queries while these partitions wait for their pod.
   remove_owner_on_shutdown: false
   session_timeout: 5m
   {{- end }}
@@ -74,7 +74,7 @@ backend_worker:
 {{- end }}
 {{- if and .Values.persistence.enabled (eq $config.storage.trace.backend "local") }}
   {{- if not (hasKey (dig "backend_worker" "compaction" dict $config) "max_bytes") }}
-    {{- /* A claim may have been enlarged by hand. The rest is for the log, merges and replaced blocks. */}}
+    {{- /* A claim may have been enlarged by hand. The rest is for the log, compaction and replaced blocks. */}}
     {{- $claim := dig "claim" "status" "capacity" "storage" "0" (include "tempo.installed" . | fromJson) }}
     {{- $bytes := max (include "tempo.bytes" .Values.persistence.size) (include "tempo.bytes" $claim) }}
     {{- $limit := printf "%dMiB" (div (mul $bytes 7) 10485760) }}

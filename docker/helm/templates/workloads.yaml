@@ -1,4 +1,4 @@
-{{- /* One process can become the first of identical instances, so both have the same name and volume. */}}
+{{- /* The pod of mode single can become the first replica of mode peers, so both have the same name and volume. */}}
 {{- $workloads := .Values.components }}
 {{- if eq .Values.mode "single" }}
   {{- $workloads = dict "all" (merge (dict "replicas" 1) .Values.single) }}
@@ -50,7 +50,7 @@ spec:
       {{- /* Pods below this ordinal are not replaced, however many an autoscaler has added. */}}
       partition: {{ ternary 10000 0 $pod.hold }}
       {{- if and (eq $target "live-store") (without $heldZones $name) }}
-      {{- /* The whole zone restarts together, since a zone that is held answers meanwhile. */}}
+      {{- /* The whole zone restarts together, since a zone that is held serves queries meanwhile. */}}
       maxUnavailable: 100%
       {{- end }}
   {{- else }}
