@@ -62,7 +62,7 @@ final class RowFinder {
         int rows = table.traceCount();
         candidates.set(stripes.get().fromRow(rows), stripes.get().toRow(rows));
         if (stripes.get().areFew()) {
-            context.did("narrowed by needles");
+            context.did("narrowed by the value index");
             return test(table, candidates);
         }
         return fromFlatTable(table, rowGroup, index)

@@ -184,7 +184,7 @@ final class TableRun {
 
     private void visit(BlockReader block, int rowGroup, Stripes stripes, BlockIndexReader index) {
         if (stripes.areFew()) {
-            steps.merge("narrowed by needles", 1, Integer::sum);
+            steps.merge("narrowed by the value index", 1, Integer::sum);
             scan(gate -> table(block, rowGroup, stripes, gate));
         } else if (!visitor.isDone()) {
             plan(block, rowGroup, index).ifPresent(this::scan);

@@ -71,8 +71,8 @@ public final class SecondWriterCheck implements AutoCloseable {
             throws IOException {
         if (Peer.hasMembers(store)) {
             return Optional.of(
-                    "instances with peers.enabled use this store, or have ended without flushing"
-                            + " their spans. Set peers.enabled: true here too; until then answers"
+                    "replicas with peers.enabled use this store, or have ended without flushing"
+                            + " their spans. Set peers.enabled: true here too; until then results"
                             + " lack their recent spans");
         }
         Optional<String> other =
@@ -84,7 +84,7 @@ public final class SecondWriterCheck implements AutoCloseable {
             return Optional.empty();
         }
         return Optional.of(
-                "another process (%s) writes to the same store, and each answers without the other's recent spans. Set peers.enabled: true on all instances to make them act as one server"
+                "another process (%s) writes to the same store, so the query results of each lack the other's recent spans. Set peers.enabled: true on all replicas to make them act as one server"
                         .formatted(other.get()));
     }
 

@@ -427,9 +427,9 @@ final class ActiveScheduler {
     private void keepApart(RunningJob job, List<UUID> blocks, String reason) throws IOException {
         ledger.change(state -> state.without(job));
         merges.keepApart(blocks);
-        ended(job, true, "not merged: " + reason);
+        ended(job, true, "not compacted: " + reason);
         LOG.info(
-                "blocks {} of tenant {} will not be merged further: {}; queries still read them",
+                "blocks {} of tenant {} will not be compacted further: {}; queries still read them",
                 blocks,
                 job.tenant(),
                 reason);

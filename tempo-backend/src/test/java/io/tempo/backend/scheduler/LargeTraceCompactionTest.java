@@ -54,7 +54,7 @@ class LargeTraceCompactionTest {
                 .extracting(BlockMeta::blockId)
                 .contains(largest.blockId());
         assertThat(world.spans()).isEqualTo(spans);
-        assertThat(server.scheduler.status()).contains("not merged: trace", "limit is 32 MiB");
+        assertThat(server.scheduler.status()).contains("not compacted: trace", "limit is 32 MiB");
 
         // After a day, blocks of all levels are merged with each other.
         world.pass(Duration.ofDays(2));

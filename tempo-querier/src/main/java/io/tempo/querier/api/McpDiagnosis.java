@@ -38,9 +38,9 @@ final class McpDiagnosis {
                 new Tool<>(
                         "get-incidents",
                         "Says what went wrong in a time range, with one incident for each fault:"
-                            + " errors, delays or a silent service, with its id, start and end, the"
-                            + " cause, the requests and routes that were hit, and the release that"
-                            + " they ran in. Begin a diagnosis with it.",
+                                + " errors, a latency increase or a silent service, with its id,"
+                                + " start and end, root cause, affected requests and routes, and"
+                                + " the release that they ran in. Begin a diagnosis with it.",
                         McpRange.arguments(
                                 QUERY,
                                 Tool.Argument.optional(

@@ -36,7 +36,7 @@ record PageToken(int question, TimeWindow window, SearchPage page) {
             token = of(PageTokenMessage.parseFrom(BaseEncoding.base64Url().decode(text.strip())));
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
             throw Parameters.invalid(
-                    PARAMETER, "expected \"first\" or the nextPage of an earlier answer", text);
+                    PARAMETER, "expected \"first\" or the nextPage of an earlier response", text);
         }
         if (token.question != question) {
             throw ApiException.badRequest(

@@ -390,14 +390,14 @@ final class QuerySession implements AutoCloseable {
         }
         if (bytes > most) {
             throw new AnswerTooLargeException(
-                    "the answer exceeds the memory limit of "
+                    "the response exceeds the memory limit of "
                             + most
                             + " bytes per query: ask for fewer traces, fewer"
                             + " spans of each, or fewer series");
         }
         if (!answerMemory.awaitAnswer(bytes, query::check)) {
             throw MemoryRefusedException.overloaded(
-                    "the answers of other queries use all memory that is available to this tenant");
+                    "the responses of other queries use all memory available to this tenant");
         }
         held = bytes;
     }

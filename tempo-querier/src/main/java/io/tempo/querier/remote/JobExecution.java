@@ -63,7 +63,7 @@ record JobExecution(int maxMessageBytes) {
                     ? RecentJobOutcome.newBuilder().setDone(done)
                     : failure(
                             JobFailureKind.TOO_LARGE,
-                            "a part of the answer has "
+                            "a part of the response has "
                                     + bytes
                                     + " bytes, more than fit in a message between components: ask"
                                     + " for less");

@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * Block {@code query_frontend}: the public API, and how a query is cut into jobs.
  *
- * @param maxOutstandingPerTenant jobs that may wait; beyond, queries are refused with 429
+ * @param maxOutstandingPerTenant queries of a tenant that may run or wait; more get status 429
  * @param maxRetries attempts of a job in all
  * @param apiTimeout of a request; zero for none
  * @param urlDenyList regular expressions (RE2); a request whose URL matches one is refused

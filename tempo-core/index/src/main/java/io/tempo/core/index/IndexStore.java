@@ -366,7 +366,7 @@ public final class IndexStore {
     }
 
     private void discard(DamagedIndexException damage) throws IOException {
-        log.warn("{}; deleting it so that it is made again", damage.getMessage());
+        log.warn("{}; deleting it so that it is rebuilt", damage.getMessage());
         objects.purge(damage.key());
         cache.forget(Set.of(damage.key()));
     }

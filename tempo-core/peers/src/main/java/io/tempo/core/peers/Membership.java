@@ -150,7 +150,7 @@ final class Membership {
     private void applyLease() {
         Optional<String> now = backend.lease().nonMember(hasOldMembers(), times);
         if (now.isPresent() && !now.equals(nonMember)) {
-            LOG.warn("answers are partial: {}", describeNonMember(now.get()));
+            LOG.warn("query results are partial: {}", describeNonMember(now.get()));
         } else if (now.isEmpty() && nonMember.isPresent()) {
             LOG.info("process {} has ended; listing its blocks", nonMember.get());
             gapRead = reads;

@@ -397,7 +397,7 @@ public final class Peer {
         } else if (!member.name().equals(self.name())) {
             LOG.warn(
                     "removing {}, which has been missing for {} min. Spans that it had not flushed"
-                            + " are absent from answers until it restarts with its disk;"
+                            + " are absent from query results until it restarts with its disk;"
                             + " peers.log: bucket prevents this",
                     member,
                     times.removal().toMinutes());

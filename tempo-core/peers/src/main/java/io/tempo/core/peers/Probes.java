@@ -120,8 +120,8 @@ final class Probes {
             endedAtNanos.remove(other.id());
             if (misaddressed.add(other.id())) {
                 LOG.error(
-                        "{} renews its heartbeat, but does not answer at this address, so answers"
-                                + " are partial. Set peers.advertise_address of each instance to an"
+                        "{} renews its heartbeat, but does not respond at this address, so results"
+                                + " are partial. Set peers.advertise_address of each replica to an"
                                 + " address of its own that the others can reach",
                         other);
             }

@@ -134,7 +134,7 @@ public final class SpooledSource implements BlockSource, Closeable {
             close();
             WARNINGS.warn(
                     folder,
-                    "Cannot use a temporary file in {}, so merges and indexing will be slow: {}",
+                    "Cannot use a temporary file in {}, so compaction and indexing are slow: {}",
                     folder,
                     FileFailure.describe(e));
         }

@@ -79,7 +79,7 @@ final class ValueHashPage {
 
     private long window() throws IOException {
         if (position > endBit) {
-            throw new IOException("the needles end early");
+            throw new IOException("a page of the value index ends early");
         }
         return bits.getLong((int) (position >>> 3)) >>> (position & 7);
     }

@@ -157,7 +157,7 @@ public final class BlockList {
         List<String> missing = new ArrayList<>(state.damaged);
         for (TenantBlocks.Overlap both : state.blocks().overlaps()) {
             missing.add(
-                    "the spans of block %s count twice until blocks %s and %s are merged"
+                    "the spans of block %s count twice until blocks %s and %s are compacted"
                             .formatted(both.input(), both.first().blockId(), both.second().blockId()));
         }
         if (current != null) {
