@@ -85,12 +85,12 @@ record JvmOptions(List<String> given, List<String> inherited) {
 
     /**
      * G1 resizes the heap to these ratios after each marking. By default it shrinks the heap only
-     * below 30% occupancy, so the garbage of large columns makes it grow to its limit. Narrower
-     * ratios cost more markings, and page faults.
+     * below 30% occupancy, so the garbage of large columns makes it grow to its limit. With
+     * less free space, markings follow each other at once, and the heap shrinks and grows in turn.
      */
-    private static final int MIN_FREE_PERCENT = 20;
+    private static final int MIN_FREE_PERCENT = 30;
 
-    private static final int MAX_FREE_PERCENT = 40;
+    private static final int MAX_FREE_PERCENT = 60;
 
     /**
      * G1 would give all free regions to the young generation, and then grow the heap for each large

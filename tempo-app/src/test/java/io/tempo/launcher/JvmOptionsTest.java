@@ -52,7 +52,7 @@ final class JvmOptionsTest {
     @Test
     void aLargeHeapBeginsSmallAndGrowsWithTheNeed() {
         assertThat(given("-Xmx2g").withDefaults(SERVER))
-                .contains("-XX:+UseG1GC", "-Xms32m", "-XX:MinHeapFreeRatio=20")
+                .contains("-XX:+UseG1GC", "-Xms32m", "-XX:MinHeapFreeRatio=30")
                 .noneMatch(option -> option.startsWith("-Xmn"));
         assertThat(given("-Xmx2g", "-Xms1g", "-XX:GCTimeRatio=19").withDefaults(SERVER))
                 .doesNotContain("-Xms32m", "-XX:GCTimeRatio=9");
@@ -62,7 +62,7 @@ final class JvmOptionsTest {
     @Test
     void theYoungGenerationAndTheFreeSpaceAreLimitedUnlessTheUserSizesThem() {
         assertThat(given("-Xmx2816m").withDefaults(SERVER))
-                .contains("-XX:MaxNewSize=256m", "-XX:MaxHeapFreeRatio=40");
+                .contains("-XX:MaxNewSize=256m", "-XX:MaxHeapFreeRatio=60");
         assertThat(given("-Xmx11g").forImage(SERVER, true)).contains("-XX:MaxNewSize=1024m");
         for (String young : List.of("-Xmn1g", "-XX:NewSize=1g", "-XX:NewRatio=2")) {
             assertThat(given("-Xmx4g", young).withDefaults(SERVER))
