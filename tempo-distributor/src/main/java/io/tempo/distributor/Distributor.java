@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Validates an export request, applies the tenant's rate limit, truncates long attributes, and
@@ -36,6 +37,7 @@ public final class Distributor {
 
     private final SpanSink sink;
     private final Function<TenantId, IngestionLimits> limits;
+    private final LongSupplier nanoClock;
     private final Duration retryAfter;
     private final DistributorMetrics metrics;
     private final SpanDebugging debugging;
@@ -57,6 +59,17 @@ public final class Distributor {
             Function<TenantId, IngestionLimits> limits,
             DistributorConfig config,
             MeterRegistry registry) {
+        this(sink, limits, config, registry, System::nanoTime);
+    }
+
+    /** A distributor whose rate limits follow {@code nanoClock}. */
+    Distributor(
+            SpanSink sink,
+            Function<TenantId, IngestionLimits> limits,
+            DistributorConfig config,
+            MeterRegistry registry,
+            LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
         this.sink = sink;
         this.limits = limits;
         this.retryAfter = config.retryAfterOnResourceExhausted();
@@ -156,9 +169,9 @@ public final class Distributor {
         return limiter(limiters, tenant, limit).available(limit.ownRateBytes(), limit.burstBytes());
     }
 
-    private static RateLimiter limiter(Map<TenantId, RateLimiter> buckets, TenantId tenant, IngestionLimits limit) {
+    private RateLimiter limiter(Map<TenantId, RateLimiter> buckets, TenantId tenant, IngestionLimits limit) {
         return buckets.computeIfAbsent(
-                tenant, t -> new RateLimiter(System::nanoTime, limit.burstBytes()));
+                tenant, t -> new RateLimiter(nanoClock, limit.burstBytes()));
     }
 
     /**

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -70,22 +71,24 @@ final class KafkaBacklog {
         }
     }
 
-    private static final class Queue {
+    private final class Queue {
         final Deque<Entry> entries = new ArrayDeque<>();
         long bytes;
         int failures;
-        long dueNanos = System.nanoTime();
+        long dueNanos = nanoClock.getAsLong();
     }
 
     private final Warnings warnings = new Warnings(KafkaReceiver.class);
     private final Inlet inlet;
     private final Executor workers;
+    private final LongSupplier nanoClock;
     private long bytes;
 
     /** Tenants take turns: the one that was served last is last. */
     private final LinkedHashMap<TenantId, Queue> queues = new LinkedHashMap<>();
 
-    KafkaBacklog(Inlet inlet, Executor workers) {
+    KafkaBacklog(Inlet inlet, Executor workers, LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
         this.workers = workers;
         this.inlet = inlet;
     }
@@ -152,7 +155,7 @@ final class KafkaBacklog {
 
     /** Stores as much as the distributor accepts now. */
     void store() {
-        long deadline = System.nanoTime() + STORE_TIME.toNanos();
+        long deadline = nanoClock.getAsLong() + STORE_TIME.toNanos();
         for (TenantId tenant : List.copyOf(queues.keySet())) {
             Queue queue = queues.get(tenant);
             queues.putLast(tenant, queue);
@@ -162,7 +165,7 @@ final class KafkaBacklog {
                 if (queue.entries.isEmpty()) {
                     queues.remove(tenant);
                 }
-                if (System.nanoTime() - deadline > 0) {
+                if (nanoClock.getAsLong() - deadline > 0) {
                     return;
                 }
             }
@@ -171,7 +174,7 @@ final class KafkaBacklog {
 
     /** Stores the first records; false if some have to wait. */
     private boolean storeFirst(TenantId tenant, Queue queue) {
-        if (System.nanoTime() - queue.dueNanos < 0) {
+        if (nanoClock.getAsLong() - queue.dueNanos < 0) {
             return false;
         }
         // After a refusal, one record finds out whether the limit has cleared.
@@ -196,7 +199,7 @@ final class KafkaBacklog {
             queue.failures = 0;
             return true;
         }
-        queue.dueNanos = System.nanoTime() + RETRIES.after(++queue.failures).toNanos();
+        queue.dueNanos = nanoClock.getAsLong() + RETRIES.after(++queue.failures).toNanos();
         return false;
     }
 

@@ -19,7 +19,6 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -35,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 
 /**
  * Consumes topics whose records are messages of spans, as an OpenTelemetry Collector's Kafka
@@ -56,18 +56,34 @@ final class KafkaReceiver implements AutoCloseable {
     private static final BackoffConfig RETRIES =
             new BackoffConfig(Duration.ofMillis(100), Duration.ofSeconds(10));
 
+    /**
+     * What a simulation replaces.
+     *
+     * @param nanoClock as {@link System#nanoTime}
+     * @param maxMetadataLength of a commit, in characters
+     */
+    record Environment(KafkaClients clients, LongSupplier nanoClock, int maxMetadataLength) {
+
+        /** Brokers refuse more than 4,096 by default ({@code offset.metadata.max.bytes}). */
+        static final Environment REAL = new Environment(KafkaClients.REAL, System::nanoTime, 4_000);
+    }
+
     private final String key;
     private final Map<String, Object> settings;
     private final KafkaTopics topics;
     private final KafkaTenants tenants;
     private final Inlet inlet;
     private final Executor workers;
+    private final Environment environment;
     private final CountDownLatch stop = new CountDownLatch(1);
     private final Thread thread;
     private int failures;
 
+    /** Null before the first step, and after a failure. */
+    private Session session;
+
     /**
-     * Starts to consume; does not wait for the brokers.
+     * A receiver that has not connected yet.
      *
      * @param key of the receiver's block
      * @throws IOException as {@link #check}
@@ -77,7 +93,8 @@ final class KafkaReceiver implements AutoCloseable {
             KafkaReceiverConfig config,
             KafkaTenants tenants,
             Inlet inlet,
-            Executor workers)
+            Executor workers,
+            Environment environment)
             throws IOException {
         this.key = key;
         this.settings = KafkaReceiverSettings.of(key, config);
@@ -85,7 +102,8 @@ final class KafkaReceiver implements AutoCloseable {
         this.tenants = tenants;
         this.inlet = inlet;
         this.workers = workers;
-        thread = Thread.ofPlatform().name("kafka-receiver").daemon().start(this::run);
+        this.environment = environment;
+        thread = Thread.ofPlatform().name("kafka-receiver").daemon().unstarted(this::run);
     }
 
     /**
@@ -101,62 +119,98 @@ final class KafkaReceiver implements AutoCloseable {
         KafkaReceiverSettings.of(key, config);
     }
 
+    /** Starts to consume in a thread of its own; does not wait for the brokers. */
+    KafkaReceiver start() {
+        thread.start();
+        return this;
+    }
+
     private void run() {
-        do {
-            try {
-                Consumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings);
-                try {
-                    new Session(consumer).consume();
-                } finally {
-                    consumer.close(CloseOptions.timeout(BROKER_TIME));
-                }
-            } catch (RuntimeException e) {
-                // A new consumer resumes at the committed offsets.
-                log.warn(
-                        "consuming spans from Kafka topics {} failed, will retry: {}",
-                        topics,
-                        e.toString());
+        try {
+            Duration pause = Duration.ZERO;
+            while (!Uninterruptibles.awaitUninterruptibly(stop, pause)) {
+                pause = step();
             }
-        } while (!Uninterruptibles.awaitUninterruptibly(stop, RETRIES.after(++failures)));
+        } finally {
+            disconnect();
+        }
+    }
+
+    /**
+     * Polls once, stores what the limits allow, and commits. Connects first if necessary. Only for
+     * a receiver that is not {@linkplain #start started}.
+     *
+     * @return how long to wait before the next step; zero unless this one has failed
+     */
+    Duration step() {
+        try {
+            if (session == null) {
+                session = new Session(environment.clients().consumer(settings));
+                topics.subscribe(session.consumer, session);
+            }
+            session.consume();
+            return Duration.ZERO;
+        } catch (RuntimeException e) {
+            // A new consumer resumes at the committed offsets.
+            log.warn(
+                    "consuming spans from Kafka topics {} failed, will retry: {}",
+                    topics,
+                    e.toString());
+            disconnect();
+            return RETRIES.after(++failures);
+        }
+    }
+
+    private void disconnect() {
+        Session ended = session;
+        session = null;
+        try {
+            if (ended != null) {
+                ended.consumer.close(CloseOptions.timeout(BROKER_TIME));
+            }
+        } catch (RuntimeException e) {
+            log.warn("closing the consumer of Kafka topics {} failed: {}", topics, e.toString());
+        }
+    }
+
+    private long nanos() {
+        return environment.nanoClock().getAsLong();
     }
 
     /** The work of one consumer. */
     private final class Session implements ConsumerRebalanceListener {
 
         private final Consumer<byte[], byte[]> consumer;
-        private final KafkaBacklog backlog = new KafkaBacklog(inlet, workers);
+        private final KafkaBacklog backlog = new KafkaBacklog(inlet, workers, environment.nanoClock());
         private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
         private final Map<TopicPartition, TenantOffsets> offsets = new HashMap<>();
 
         /** The first check comes when the consumer has had time to join its group. */
-        private long topicCheckNanos = System.nanoTime() + BROKER_TIME.toNanos();
+        private long topicCheckNanos = nanos() + BROKER_TIME.toNanos();
 
         Session(Consumer<byte[], byte[]> consumer) {
             this.consumer = consumer;
         }
 
         void consume() {
-            topics.subscribe(consumer, this);
-            while (stop.getCount() > 0) {
-                boolean idle =
-                        backlog.isEmpty()
-                                && offsets.values().stream().noneMatch(TenantOffsets::anyBehind);
-                consumer.poll(idle ? POLL_TIME : POLL_TIME_WITH_BACKLOG).forEach(this::add);
-                backlog.store();
-                Map<TopicPartition, Map<TenantId, Long>> waiting = backlog.firstOffsets();
-                commit(waiting);
-                offsets.keySet().forEach(this::takeTurns);
-                Set<TopicPartition> assigned = consumer.assignment();
-                Set<TopicPartition> paused =
-                        backlog.isFull()
-                                ? assigned
-                                : tenants.isSingle() ? waiting.keySet() : Set.of();
-                consumer.pause(paused);
-                consumer.resume(Sets.difference(consumer.paused(), paused));
-                if (System.nanoTime() - topicCheckNanos > 0) {
-                    warnOfMissingTopics();
-                    topicCheckNanos = System.nanoTime() + TOPIC_CHECK_INTERVAL.toNanos();
-                }
+            boolean idle =
+                    backlog.isEmpty()
+                            && offsets.values().stream().noneMatch(TenantOffsets::anyBehind);
+            consumer.poll(idle ? POLL_TIME : POLL_TIME_WITH_BACKLOG).forEach(this::add);
+            backlog.store();
+            Map<TopicPartition, Map<TenantId, Long>> waiting = backlog.firstOffsets();
+            commit(waiting);
+            offsets.keySet().forEach(this::takeTurns);
+            Set<TopicPartition> assigned = consumer.assignment();
+            Set<TopicPartition> paused =
+                    backlog.isFull()
+                            ? assigned
+                            : tenants.isSingle() ? waiting.keySet() : Set.of();
+            consumer.pause(paused);
+            consumer.resume(Sets.difference(consumer.paused(), paused));
+            if (nanos() - topicCheckNanos > 0) {
+                warnOfMissingTopics();
+                topicCheckNanos = nanos() + TOPIC_CHECK_INTERVAL.toNanos();
             }
         }
 
@@ -256,7 +310,7 @@ final class KafkaReceiver implements AutoCloseable {
                         "{}: no answer from the brokers at {}, will retry: {}",
                         key,
                         settings.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG),
-                        KafkaClients.REAL.explainTimeout(settings));
+                        environment.clients().explainTimeout(settings));
             }
         }
 
@@ -273,7 +327,7 @@ final class KafkaReceiver implements AutoCloseable {
                     consumer.committed(Set.copyOf(partitions), BROKER_TIME);
             for (TopicPartition partition : partitions) {
                 TenantOffsets positions =
-                        new TenantOffsets(tenants.mapping(), commits.get(partition));
+                        new TenantOffsets(tenants.mapping(), environment.maxMetadataLength(), commits.get(partition));
                 offsets.put(partition, positions);
                 positions.nextSeek(_ -> false, false).ifPresent(offset -> seek(partition, offset));
             }
@@ -285,5 +339,6 @@ final class KafkaReceiver implements AutoCloseable {
     public void close() {
         stop.countDown();
         Uninterruptibles.joinUninterruptibly(thread);
+        disconnect();
     }
 }

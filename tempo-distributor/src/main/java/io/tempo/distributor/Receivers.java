@@ -181,7 +181,8 @@ public final class Receivers implements AutoCloseable {
                         kafka.key(), kafka.consumer(), multitenancy, gate.requiresTokens());
         if (!tenants.isEmpty()) {
             Inlet inlet = new Inlet(distributor, kafka, "kafka", kafka.wire(), waiting);
-            others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenants, inlet, workers));
+            KafkaReceiver.Environment real = KafkaReceiver.Environment.REAL;
+            others.add(new KafkaReceiver(kafka.key(), kafka.consumer(), tenants, inlet, workers, real).start());
         }
     }
 

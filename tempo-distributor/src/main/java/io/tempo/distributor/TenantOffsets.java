@@ -28,12 +28,10 @@ final class TenantOffsets {
     /** The consumer reads so much at one place before it goes to the other. */
     private static final long TURN_BYTES = 8 << 20;
 
-    /** Brokers refuse more than 4,096 bytes by default ({@code offset.metadata.max.bytes}). */
-    private static final int MAX_METADATA_LENGTH = 4_000;
-
     private static final String NEXT = " next=";
 
     private final String mapping;
+    private final int maxMetadataLength;
 
     /** The first offset that has never been read. */
     private long next;
@@ -54,7 +52,8 @@ final class TenantOffsets {
      *     under another mapping are ignored
      * @param committed null if there is none
      */
-    TenantOffsets(String mapping, OffsetAndMetadata committed) {
+    TenantOffsets(String mapping, int maxMetadataLength, OffsetAndMetadata committed) {
+        this.maxMetadataLength = maxMetadataLength;
         this.mapping = mapping;
         if (committed != null && committed.metadata().startsWith(mapping + NEXT)) {
             restore(committed.metadata().substring(mapping.length() + NEXT.length()));
@@ -172,6 +171,6 @@ final class TenantOffsets {
         unstored.forEach((tenant, offset) -> metadata.append(" " + tenant.value() + "=" + offset));
         return new OffsetAndMetadata(
                 Math.min(next, Collections.min(unstored.values())),
-                metadata.length() <= MAX_METADATA_LENGTH ? metadata.toString() : "");
+                metadata.length() <= maxMetadataLength ? metadata.toString() : "");
     }
 }

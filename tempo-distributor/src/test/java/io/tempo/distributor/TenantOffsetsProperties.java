@@ -46,7 +46,7 @@ class TenantOffsetsProperties {
 
         void restart(String mapping) {
             TENANTS.forEach(tenant -> queued.put(tenant, new ArrayDeque<>()));
-            offsets = new TenantOffsets(mapping, committed);
+            offsets = new TenantOffsets(mapping, 4_000, committed);
             position = offsets.nextSeek(_ -> false, false).orElse(committed.offset());
         }
 

@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -158,6 +159,17 @@ final class FetchPositions {
                     Optional.empty());
         }
         return position.offset;
+    }
+
+    OptionalLong lag(TopicPartition partition) {
+        Position position = position(partition);
+        try {
+            return position.offset < 0 || position.reset != null
+                    ? OptionalLong.empty()
+                    : OptionalLong.of(cluster.leader(partition).end() - position.offset);
+        } catch (RetriableException noAnswer) {
+            return OptionalLong.empty();
+        }
     }
 
     // ---- reading ----

@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -204,6 +205,11 @@ final class SimulatedConsumer implements SimulatedClient {
         }
         OffsetAndMetadata here = time.locked(positions::consumed).get(partition);
         return here != null ? here.offset() : ask(most, () -> positions.offset(partition));
+    }
+
+    /** Empty while the position or the leader is not known. */
+    public OptionalLong currentLag(TopicPartition partition) {
+        return time.locked(() -> positions.lag(partition));
     }
 
     // ---- records ----

@@ -1,0 +1,112 @@
+package io.tempo.distributor;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.opentelemetry.proto.trace.v1.ScopeSpans;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.testing.kafka.SimulatedKafka;
+import io.tempo.distributor.format.FlatSpan;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Kafka receivers on a simulated Kafka, in front of one sink that recognizes no retries. Each
+ * record has one span, whose name is a number that identifies the record.
+ */
+final class ReceiverKit {
+
+    static final String GROUP = "receivers";
+
+    final SimulatedKafka kafka = SimulatedKafka.stepped(Instant.parse("2026-01-01T00:00:00Z"));
+    final Admin admin = kafka.admin();
+    final RecordingSink sink = new RecordingSink();
+
+    /** The numbers of all records that were sent. */
+    final List<Integer> sent = new ArrayList<>();
+
+    int maxMetadataLength = SteppedKafkaReceiver.MAX_METADATA_LENGTH;
+
+    private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    private final Distributor distributor =
+            SteppedKafkaReceiver.distributor(
+                    kafka,
+                    sink,
+                    _ -> new IngestionLimits(1 << 30, 1 << 30, true, 2048, 1),
+                    registry);
+    private final Producer<byte[], byte[]> producer =
+            kafka.producer(
+                    Map.of(
+                            "bootstrap.servers", kafka.address(),
+                            "key.serializer", ByteArraySerializer.class,
+                            "value.serializer", ByteArraySerializer.class));
+    private int receivers;
+
+    void create(String topic, int partitions) throws Exception {
+        admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1))).all().get();
+    }
+
+    SteppedKafkaReceiver start(String keys) throws IOException {
+        return new SteppedKafkaReceiver(
+                kafka,
+                distributor,
+                "receiver-" + receivers++,
+                "group_id: " + GROUP + ", " + keys,
+                maxMetadataLength);
+    }
+
+    /** Sends a record, and returns its number. */
+    int send(String topic, int partition, TenantId tenant) throws Exception {
+        int number = sent.size();
+        sent.add(number);
+        ScopeSpans.Builder scope =
+                ScopeSpans.newBuilder()
+                        .addSpans(Requests.span(16, number + 1).toBuilder().setName("" + number));
+        byte[] request = Requests.of(scope).toByteArray();
+        producer.send(SteppedKafkaReceiver.record(topic, partition, tenant, request)).get();
+        return number;
+    }
+
+    /** Steps the receivers in turn for so long. */
+    void run(Duration time, SteppedKafkaReceiver... running) {
+        Instant end = kafka.clock().instant().plus(time);
+        while (kafka.clock().instant().isBefore(end)) {
+            for (SteppedKafkaReceiver receiver : running) {
+                receiver.step();
+            }
+            kafka.advance(Duration.ofMillis(100));
+        }
+    }
+
+    /** The numbers of the stored records in ascending order, as often as each was stored. */
+    List<Integer> stored() {
+        return sink.pushes.stream()
+                .flatMap(push -> FlatSpan.of(push.batch()).stream())
+                .map(flat -> Integer.valueOf(flat.span().getName()))
+                .sorted()
+                .toList();
+    }
+
+    /** Null if there is no commit. */
+    OffsetAndMetadata committed(String topic, int partition) throws Exception {
+        return admin.listConsumerGroupOffsets(GROUP)
+                .partitionsToOffsetAndMetadata()
+                .get()
+                .get(new TopicPartition(topic, partition));
+    }
+
+    double count(String counter) {
+        return registry.find(counter).counters().stream().mapToDouble(Counter::count).sum();
+    }
+}
