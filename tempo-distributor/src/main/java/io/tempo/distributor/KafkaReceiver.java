@@ -8,6 +8,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.KafkaReceiverConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
@@ -65,7 +66,11 @@ final class KafkaReceiver implements AutoCloseable {
     record Environment(KafkaClients clients, LongSupplier nanoClock, int maxMetadataLength) {
 
         /** Brokers refuse more than 4,096 by default ({@code offset.metadata.max.bytes}). */
-        static final Environment REAL = new Environment(KafkaClients.REAL, System::nanoTime, 4_000);
+        static final Environment REAL =
+                new Environment(
+                        KafkaClients.REAL,
+                        System::nanoTime,
+                        SizeSettings.get("commitMetadataLength", 4_000));
     }
 
     private final String key;
@@ -181,7 +186,8 @@ final class KafkaReceiver implements AutoCloseable {
     private final class Session implements ConsumerRebalanceListener {
 
         private final Consumer<byte[], byte[]> consumer;
-        private final KafkaBacklog backlog = new KafkaBacklog(inlet, workers, environment.nanoClock());
+        private final KafkaBacklog backlog =
+                new KafkaBacklog(inlet, workers, environment.nanoClock());
         private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
         private final Map<TopicPartition, TenantOffsets> offsets = new HashMap<>();
 
@@ -203,9 +209,7 @@ final class KafkaReceiver implements AutoCloseable {
             offsets.keySet().forEach(this::takeTurns);
             Set<TopicPartition> assigned = consumer.assignment();
             Set<TopicPartition> paused =
-                    backlog.isFull()
-                            ? assigned
-                            : tenants.isSingle() ? waiting.keySet() : Set.of();
+                    backlog.isFull() ? assigned : tenants.isSingle() ? waiting.keySet() : Set.of();
             consumer.pause(paused);
             consumer.resume(Sets.difference(consumer.paused(), paused));
             if (nanos() - topicCheckNanos > 0) {
@@ -327,7 +331,10 @@ final class KafkaReceiver implements AutoCloseable {
                     consumer.committed(Set.copyOf(partitions), BROKER_TIME);
             for (TopicPartition partition : partitions) {
                 TenantOffsets positions =
-                        new TenantOffsets(tenants.mapping(), environment.maxMetadataLength(), commits.get(partition));
+                        new TenantOffsets(
+                                tenants.mapping(),
+                                environment.maxMetadataLength(),
+                                commits.get(partition));
                 offsets.put(partition, positions);
                 positions.nextSeek(_ -> false, false).ifPresent(offset -> seek(partition, offset));
             }

@@ -10,6 +10,7 @@ import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.index.search.Omissions;
+import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.Neighbours;
 import io.tempo.core.tasks.Warnings;
@@ -32,7 +33,7 @@ public final class BlockIndexer {
     private static final Logger LOG = LoggerFactory.getLogger(BlockIndexer.class);
 
     /** Queries read the traces of a smaller block about as fast without trace copies. */
-    private static final long LEAST_COPIED_BYTES = 8 << 20;
+    private static final long LEAST_COPIED_BYTES = SizeSettings.get("copiedBlockBytes", 8 << 20);
 
     /** Heap for a fragment of a split trace while these are found. */
     private static final int FRAGMENT_BYTES = 128;

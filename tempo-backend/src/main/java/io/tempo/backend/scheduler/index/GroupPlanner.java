@@ -3,6 +3,7 @@ package io.tempo.backend.scheduler.index;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.model.HashRange;
+import io.tempo.core.model.SizeSettings;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -27,8 +28,8 @@ import java.util.function.Predicate;
  */
 final class GroupPlanner {
 
-    private static final int FULL_BLOCKS = 128;
-    private static final int SMALL_BLOCKS = 16;
+    private static final int FULL_BLOCKS = SizeSettings.get("fullGroupBlocks", 128);
+    private static final int SMALL_BLOCKS = SizeSettings.get("smallGroupBlocks", 16);
 
     /** The index of a larger block is a group's size by itself. */
     private static final long MAX_BLOCK_BYTES = 4L << 30;

@@ -13,6 +13,7 @@ import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexVersionException;
 import io.tempo.core.index.file.Weighed;
 import io.tempo.core.index.rollup.RollupPart;
+import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.RangeReader;
@@ -74,10 +75,10 @@ public final class IndexStore {
     private static final int CONCURRENT_READS = 16;
 
     /** A smaller block is scanned about as fast as its index is read. */
-    public static final long LEAST_EARLY_BYTES = 1 << 20;
+    public static final long LEAST_EARLY_BYTES = SizeSettings.get("indexedBlockBytes", 1 << 20);
 
     /** Blocks of this size have day files of their own, which are called groups. */
-    public static final long LARGE_BYTES = 512L << 20;
+    public static final long LARGE_BYTES = SizeSettings.get("largeBlockBytes", 512 << 20);
 
     /** A group adds at most 3% to the store. The rest of that is for its head. */
     private static final double GROUP_SHARE = 0.0295;

@@ -2,6 +2,7 @@ package io.tempo.core.storage.blocks;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.HashRange;
+import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ForbiddenObjectException;
@@ -46,7 +47,7 @@ final class TenantPoll {
     static final Duration REMEMBERED = Duration.ofDays(1);
 
     /** From this many blocks on, a first poll saves enough to use the tenant's index. */
-    static final int MANY_BLOCKS = 1000;
+    static final int MANY_BLOCKS = SizeSettings.get("manyBlocks", 1000);
 
     private final BlockStore store;
     private final BlockList list;

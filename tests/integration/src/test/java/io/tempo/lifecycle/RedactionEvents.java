@@ -1,0 +1,174 @@
+package io.tempo.lifecycle;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.lifecycle.ModelSpan.State;
+import io.tempo.simulation.Client;
+import io.tempo.simulation.Client.Response;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Submits redactions, and tells the oracle what their reported states promise. */
+final class RedactionEvents {
+
+    private static final int MAX_TICKS_UNTIL_DONE = 300;
+
+    private final Model model;
+    private final List<Open> open = new ArrayList<>();
+
+    /**
+     * A redaction that is not done yet.
+     *
+     * @param matches the spans by which it selects their traces
+     */
+    private record Open(String tenant, String id, List<ModelSpan> matches, boolean isById) {}
+
+    RedactionEvents(Model model) {
+        this.model = model;
+    }
+
+    // ---- events ----
+
+    /** Mostly of recent traces, which are in the most places. */
+    void redactById() {
+        String tenant = prepare();
+        List<ModelSpan> stored =
+                model.oracle.spans(tenant).stream().filter(s -> s.state == State.STORED).toList();
+        if (stored.isEmpty()) {
+            return;
+        }
+        List<ModelSpan> recent = stored.subList(Math.max(0, stored.size() - 30), stored.size());
+        List<ModelTrace> traces =
+                List.of(
+                        model.pick(recent).trace,
+                        model.pick(recent).trace,
+                        model.pick(stored).trace);
+        ObjectNode request = JsonNodeFactory.instance.objectNode();
+        traces.stream()
+                .distinct()
+                .forEach(trace -> request.withArrayProperty("traceIds").add(trace.id));
+        submit(tenant, request, span -> traces.contains(span.trace));
+    }
+
+    void redactUser() {
+        String email = model.traffic.email();
+        redact("{ span.email = \"%s\" }".formatted(email), span -> span.has("email", email));
+    }
+
+    void redactLoggingService() {
+        String service = model.traffic.loggingService();
+        redact(
+                "{ resource.service.name = \"%s\" }".formatted(service),
+                span -> span.service.equals(service));
+    }
+
+    private void redact(String query, Predicate<ModelSpan> matches) {
+        submit(prepare(), JsonNodeFactory.instance.objectNode().put("query", query), matches);
+        model.traffic.retireNames();
+    }
+
+    /** A redaction does not reach the spans that arrive after it, so there must be none. */
+    private String prepare() {
+        model.senders.sendLateSpansBefore(Instant.MAX);
+        model.tempo2.storeHeldBlocks();
+        return model.someTenant();
+    }
+
+    private void submit(String tenant, ObjectNode request, Predicate<ModelSpan> selects) {
+        List<ModelSpan> matches =
+                model.oracle.spans(tenant).stream()
+                        .filter(selects)
+                        .filter(span -> span.state != State.UNSENT && span.state != State.ERASED)
+                        .toList();
+        Response response = post(tenant, request);
+        // A scheduler that has missed a renewal of its lease refuses to change the state.
+        for (int attempt = 0; response.status() == 503 && attempt < 5; attempt++) {
+            model.run(1);
+            response = post(tenant, request);
+        }
+        String id = response.json().path("id").asText();
+        model.simulation.note("redaction " + id + " " + request);
+        boolean isById = request.has("traceIds");
+        List<ModelSpan> certain = new ArrayList<>();
+        for (ModelSpan match : matches) {
+            if (isById || match.state == State.STORED) {
+                certain.add(match);
+            }
+        }
+        for (ModelSpan match : matches) {
+            for (ModelSpan span : match.trace.spans) {
+                span.state = span.state == State.STORED ? State.IN_DOUBT : span.state;
+            }
+        }
+        open.add(new Open(tenant, id, certain, isById));
+    }
+
+    private Response post(String tenant, ObjectNode request) {
+        byte[] body = request.toString().getBytes(UTF_8);
+        return api(tenant).post("/api/redactions", "application/json", body);
+    }
+
+    private Client api(String tenant) {
+        return model.deployment.queryApi().asTenant(tenant);
+    }
+
+    // ---- progress ----
+
+    /** Reads the state of each open redaction. */
+    void follow() {
+        for (Open redaction : List.copyOf(open)) {
+            Response response = api(redaction.tenant).get("/api/redactions/" + redaction.id);
+            if (response.status() == 503) {
+                continue;
+            }
+            JsonNode status = response.json();
+            switch (status.path("state").asText()) {
+                case "rewriting" -> {}
+                case "deleting" -> reach(redaction, State.HIDDEN);
+                case "done" -> {
+                    reach(redaction, State.ERASED);
+                    open.remove(redaction);
+                    model.coverage.add("finished redactions");
+                    model.storage.checkErased();
+                }
+                default -> throw new AssertionError("failed redaction: " + status);
+            }
+        }
+    }
+
+    /** A query finds the rest of a trace only while the matching span has not expired. */
+    private void reach(Open redaction, State state) {
+        for (ModelSpan match : redaction.matches) {
+            boolean whole =
+                    redaction.isById
+                            || (match.trace.expirableSince.isEmpty()
+                                    && model.oracle
+                                            .earliestExpiry(match.trace)
+                                            .isAfter(model.now()));
+            for (ModelSpan span : whole ? match.trace.sentSpans() : List.of(match)) {
+                span.state = span.state == State.ERASED ? span.state : state;
+            }
+        }
+    }
+
+    /** Runs until all redactions are done. */
+    void awaitAll() {
+        for (int ticks = 0; !open.isEmpty(); ticks++) {
+            if (ticks == MAX_TICKS_UNTIL_DONE) {
+                Open first = open.getFirst();
+                throw new AssertionError(
+                        "endless redaction: "
+                                + api(first.tenant).get("/api/redactions/" + first.id));
+            }
+            model.run(1);
+            follow();
+        }
+    }
+}

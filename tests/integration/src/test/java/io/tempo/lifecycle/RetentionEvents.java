@@ -1,0 +1,169 @@
+package io.tempo.lifecycle;
+
+import io.tempo.lifecycle.ModelSpan.State;
+import io.tempo.simulation.Machine;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+
+/** Time that passes, and policies and clocks that change. */
+final class RetentionEvents {
+
+    private static final int WEEKS = 6;
+
+    /** The tenant indexes, the scheduler's state and the block-builders' checkpoints. */
+    private static final int MAX_OBJECTS_WITHOUT_SPANS = 40;
+
+    private final Model model;
+
+    RetentionEvents(Model model) {
+        this.model = model;
+    }
+
+    void passHours() {
+        model.pass(Duration.ofHours(model.random.nextInt(1, 9)));
+    }
+
+    void passDays() {
+        model.pass(Duration.ofHours(model.random.nextInt(20, 60)));
+    }
+
+    /** Expired blocks that the new policy keeps must return, if their files exist. */
+    void changePolicy() {
+        String tenant = model.someTenant();
+        Policy before = model.oracle.policy(tenant);
+        Policy policy =
+                model.random.nextBoolean() ? before.withAnotherRule() : Policy.random(model.random);
+        model.simulation.note("the policy of " + tenant + " is " + policy);
+        model.senders.sendLateSpansBefore(Instant.MAX);
+        model.writeOverrides(Map.of(tenant, policy));
+        // A trace may expire under either policy until every process has read the file.
+        model.oracle.setPolicy(tenant, policy);
+        model.oracle.setPolicy(tenant, before);
+        model.tick(Duration.ofSeconds(10));
+        model.oracle.setPolicy(tenant, policy);
+        List<ModelTrace> restorable = restorable(tenant);
+        if (!restorable.isEmpty()) {
+            model.runFor(Duration.ofMinutes(15));
+            restorable.forEach(trace -> trace.expirableSince = Optional.empty());
+            model.coverage.add("restored blocks");
+        }
+    }
+
+    private List<ModelTrace> restorable(String tenant) {
+        Set<String> expired = new HashSet<>(model.blocksWith(tenant, "expired.json"));
+        Map<String, SortedSet<String>> holders = model.storage.holders();
+        List<ModelTrace> restorable = new ArrayList<>();
+        for (ModelTrace trace : model.oracle.traces(tenant)) {
+            boolean allExpired =
+                    trace.sentSpans().stream()
+                            .allMatch(
+                                    span ->
+                                            StorageChecks.blocks(holders, span).stream()
+                                                    .anyMatch(expired::contains));
+            if (trace.expirableSince.isPresent()
+                    && allExpired
+                    && model.oracle.earliestExpiry(trace).isAfter(model.now().plusSeconds(3600))) {
+                restorable.add(trace);
+            }
+        }
+        return restorable;
+    }
+
+    /** An operator writes minutes for days, and corrects it within the deletion delay. */
+    void mistypePolicy() {
+        String tenant = Model.TENANTS.getFirst();
+        model.pass(Duration.ofHours(2));
+        model.oracle.isMistaken = true;
+        model.writeOverrides(Map.of(tenant, new Policy(Duration.ofMinutes(3), List.of())));
+        model.pass(Duration.ofHours(model.random.nextInt(2, 16)));
+        QueryChecks checks = model.query(tenant, false);
+        for (ModelSpan span : model.oracle.spans(tenant)) {
+            if (checks.isVisible(span)
+                    && span.latestArrival.isBefore(model.now().minusSeconds(4 * 3600))) {
+                throw new AssertionError("not hidden by a short retention: " + span);
+            }
+        }
+        model.writeOverrides(Map.of());
+        endMistake();
+    }
+
+    /** The scheduler's clock is weeks ahead, and is corrected within the deletion delay. */
+    void setClockAhead() {
+        model.pass(Duration.ofHours(2));
+        Machine machine = model.deployment.processes("backend-scheduler").getFirst().machine();
+        model.oracle.isMistaken = true;
+        machine.setClockError(Duration.ofDays(model.random.nextInt(5, 40)));
+        if (model.random.nextBoolean()) {
+            model.faults.restart(machine.name());
+        }
+        for (int ticks = model.random.nextInt(1, 6); ticks > 0; ticks--) {
+            model.tick(Model.LONG_TICK);
+        }
+        machine.setClockError(Duration.ZERO);
+        // Retention distrusts a clock for an hour after it has jumped.
+        model.run(1);
+        model.tick(Model.LONG_TICK);
+        endMistake();
+    }
+
+    private void endMistake() {
+        model.runFor(Duration.ofMinutes(15));
+        model.oracle.isMistaken = false;
+        model.oracle.disturb();
+        model.query(Model.TENANTS.getFirst(), false).checkSome(3);
+    }
+
+    /** With steady traffic and one policy, the bucket stops growing. */
+    void passSixWeeks() {
+        List<Integer> peaks = new ArrayList<>();
+        for (int week = 0; week < WEEKS; week++) {
+            int peak = 0;
+            for (int day = 0; day < 7; day++) {
+                model.senders.send(model.senders.newRequests(Model.TENANTS.getFirst(), 6));
+                model.pass(Duration.ofDays(1));
+                peak = Math.max(peak, objects().size());
+            }
+            peaks.add(peak);
+        }
+        // The first week also has the data of earlier events.
+        if (peaks.getLast() > Math.max(peaks.get(1), peaks.get(2)) * 5 / 4) {
+            throw new AssertionError("growing bucket: the weeks' most objects are " + peaks);
+        }
+    }
+
+    /** Without traffic, everything expires, and the bucket ends up nearly empty. */
+    void passUntilAllHasExpired() {
+        Duration step = Duration.ofHours(8);
+        while (!model.oracle.spans().allMatch(model.oracle::mustBeErased)) {
+            if (model.oracle.spans().anyMatch(span -> span.state == State.QUEUED)) {
+                model.checkAtRest();
+            }
+            model.pass(step);
+        }
+        // The remains of unfinished blocks stay for a day.
+        for (int passes = 0; passes < 5 && !leftovers().isEmpty(); passes++) {
+            model.pass(step);
+        }
+        model.storage.checkErased();
+        if (!leftovers().isEmpty() || objects().size() > MAX_OBJECTS_WITHOUT_SPANS) {
+            throw new AssertionError("left in the bucket: " + objects());
+        }
+    }
+
+    private List<String> leftovers() {
+        return objects().stream().filter(key -> key.split("/", -1).length > 2).toList();
+    }
+
+    /** Without the lists of deleted blocks, of which each tenant keeps one a day for 90 days. */
+    private List<String> objects() {
+        return model.keys("").stream().filter(key -> !key.startsWith("@deleted/")).toList();
+    }
+}

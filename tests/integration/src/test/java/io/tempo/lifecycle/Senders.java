@@ -1,0 +1,220 @@
+package io.tempo.lifecycle;
+
+import io.tempo.lifecycle.ModelSpan.State;
+import io.tempo.simulation.Client;
+import io.tempo.simulation.Client.Response;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Predicate;
+
+/** The applications that push spans and log records over OTLP/HTTP, and their events. */
+final class Senders {
+
+    /** Less than the five minutes for which the product recognizes a retry. */
+    private static final Duration RETRY_WITHIN = Duration.ofSeconds(280);
+
+    /** Less than the hour within which the fragments of a trace are joined. */
+    private static final Duration LATE_BY_AT_MOST = Duration.ofMinutes(25);
+
+    private static final int MAX_ATTEMPTS = 60;
+
+    private final Model model;
+    private final List<ModelSpan> late = new ArrayList<>();
+    private final List<Request> recent = new ArrayList<>();
+
+    private record Request(List<ModelSpan> spans, Instant sent) {}
+
+    Senders(Model model) {
+        this.model = model;
+    }
+
+    // ---- events ----
+
+    /** New requests, of which some spans and log records follow in a later push. */
+    void push() {
+        Random random = model.random;
+        sendLate(_ -> random.nextBoolean());
+        List<ModelSpan> spans = newRequests(model.someTenant(), random.nextInt(1, 12));
+        List<ModelSpan> now = new ArrayList<>();
+        for (ModelSpan span : spans) {
+            (random.nextInt(5) == 0 ? late : now).add(span);
+            if (random.nextInt(10) == 0) {
+                late.add(model.traffic.logRecord(span, random));
+            }
+        }
+        send(now);
+    }
+
+    List<ModelSpan> newRequests(String tenant, int count) {
+        return model.traffic.requests(tenant, model.now().minusSeconds(2), count, model.random);
+    }
+
+    /** Enough traffic for large blocks and hash ranges. */
+    void pushBurst() {
+        for (int pushes = model.random.nextInt(2, 5); pushes > 0; pushes--) {
+            send(newRequests(Model.TENANTS.getFirst(), model.random.nextInt(20, 60)));
+            push();
+            model.run(model.random.nextInt(1, 4));
+        }
+    }
+
+    /** Spans that are hours old, or from a clock that is ahead or in 1970. */
+    void pushWithWrongTime() {
+        Random random = model.random;
+        String tenant = model.someTenant();
+        Instant start =
+                switch (random.nextInt(3)) {
+                    case 0 -> model.now().minusSeconds(random.nextInt(2, 30 * 3600));
+                    case 1 -> model.now().plusSeconds(random.nextInt(40 * 60));
+                    default -> Instant.ofEpochSecond(random.nextInt(1000, 100_000));
+                };
+        List<ModelSpan> spans = new ArrayList<>(List.of(model.traffic.tap(tenant, start, random)));
+        model.oracle.spans(tenant).stream()
+                .filter(span -> span.name.equals("tap") && span.state == State.STORED)
+                .filter(span -> span.trace.spans.size() == 1)
+                .findFirst()
+                .ifPresent(tap -> spans.add(model.traffic.sync(tap, random)));
+        send(spans);
+    }
+
+    /**
+     * Eight hours of even traffic, in which each block also has one span with a wrong time. A chart
+     * from a sample of the blocks must still be even.
+     */
+    void pushEvenTraffic() {
+        String tenant = Model.TENANTS.getFirst();
+        int step = 2 * 3600;
+        model.pass(Duration.ofHours(2));
+        long start = Math.ceilDiv(model.now().getEpochSecond(), step) * step;
+        model.tick(Duration.between(model.now(), Instant.ofEpochSecond(start + 600)));
+        boolean isIn1970 = model.random.nextBoolean();
+        for (int block = 0; block < 16; block++) {
+            List<ModelSpan> spans = new ArrayList<>(newRequests(tenant, 40));
+            Instant stray =
+                    isIn1970
+                            ? Instant.ofEpochSecond(1000 + block)
+                            : model.now().minusSeconds(model.random.nextInt(86_400));
+            spans.add(model.traffic.tap(tenant, stray, model.random));
+            send(spans);
+            for (int tick = 0; tick < 3; tick++) {
+                model.tick(Duration.ofMinutes(10));
+            }
+        }
+        model.runUntilRest();
+        model.query(tenant, false)
+                .checkChart(
+                        "{ resource.service.name = \"web\" && span.value != \"\" }"
+                                + " | count_over_time() with (scan_traces=200)",
+                        start,
+                        start + 4 * step,
+                        step,
+                        span -> span.service.equals("web"));
+    }
+
+    /** Sends a request again, as a client does that has missed the response. */
+    void retry() {
+        recent.removeIf(request -> request.sent.plus(RETRY_WITHIN).isBefore(model.now()));
+        // The manual leaves open whether a retry brings back a trace that was just redacted.
+        recent.removeIf(request -> request.spans.stream().anyMatch(s -> s.state != State.STORED));
+        if (!recent.isEmpty()) {
+            // A retry that is refused could come too late the next time.
+            post(model.pick(recent).spans);
+        }
+    }
+
+    /** Sends a trace again whose redaction is done, so that it returns. */
+    void sendRedactedAgain() {
+        List<ModelTrace> erased =
+                model.oracle.traces(model.someTenant()).stream()
+                        .filter(t -> t.spans.stream().allMatch(s -> s.state == State.ERASED))
+                        .filter(t -> t.root().start.isAfter(model.now().minus(Policy.LONGEST)))
+                        .toList();
+        if (!erased.isEmpty()) {
+            ModelTrace trace = model.pick(erased);
+            model.redactions.awaitAll();
+            // Until then, the same bytes would be a retry.
+            model.runFor(Duration.ofMinutes(7));
+            trace.expirableSince = Optional.empty();
+            send(trace.spans.stream().filter(span -> !span.isLogRecord).toList());
+        }
+    }
+
+    /** A poll of a followed search may repeat traces, but must have those that got spans. */
+    void follow() {
+        String tenant = model.someTenant();
+        model.deployment.awaitReady(model.random);
+        Instant polled = model.now();
+        String cursor = poll(tenant, "0").json().path("cursor").asText();
+        List<ModelSpan> spans = newRequests(tenant, 3);
+        send(spans);
+        model.simulation.advance(Duration.ofMillis(1));
+        model.deployment.awaitReady(model.random);
+        Response response = poll(tenant, cursor);
+        List<String> expected = spans.stream().map(span -> span.trace.id).toList();
+        boolean isInTime = polled.plusSeconds(10).isAfter(model.now());
+        if (isInTime
+                && response.partial().isEmpty()
+                && !QueryChecks.ids(response).containsAll(expected)) {
+            throw new AssertionError("follow: expected %s in %s".formatted(expected, response));
+        }
+    }
+
+    private Response poll(String tenant, String cursor) {
+        Client api = model.deployment.queryApi().asTenant(tenant);
+        return api.get("/api/search", "q", "{ }", "limit", 10_000, "cursor", cursor);
+    }
+
+    // ---- sending ----
+
+    /** Sends the late spans that could no longer be joined with their traces at that time. */
+    void sendLateSpansBefore(Instant time) {
+        sendLate(span -> span.start.plus(LATE_BY_AT_MOST).isBefore(time));
+    }
+
+    private void sendLate(Predicate<ModelSpan> filter) {
+        List<ModelSpan> due = late.stream().filter(filter).toList();
+        late.removeAll(due);
+        for (String tenant : Model.TENANTS) {
+            List<ModelSpan> own = due.stream().filter(s -> s.trace.tenant.equals(tenant)).toList();
+            send(own.stream().filter(span -> !span.isLogRecord).toList());
+            send(own.stream().filter(span -> span.isLogRecord).toList());
+        }
+    }
+
+    /** For a change after which the product cannot recognize the retry of an earlier request. */
+    void retryNoEarlierRequest() {
+        recent.clear();
+    }
+
+    /** Sends spans, or log records, of one tenant until they are acknowledged. */
+    void send(List<ModelSpan> spans) {
+        if (spans.isEmpty()) {
+            return;
+        }
+        Request request = new Request(spans, model.now());
+        for (int attempt = 1; !post(spans).isOk(); attempt++) {
+            if (attempt == MAX_ATTEMPTS) {
+                throw new AssertionError("refused: " + post(spans));
+            }
+            model.tick(Duration.ofSeconds(1));
+        }
+        spans.forEach(span -> span.arrives(State.STORED, model.now()));
+        recent.add(request);
+    }
+
+    private Response post(List<ModelSpan> spans) {
+        ModelSpan first = spans.getFirst();
+        return model.deployment
+                .receiver(model.random)
+                .asTenant(first.trace.tenant)
+                .post(
+                        first.isLogRecord ? "/v1/logs" : "/v1/traces",
+                        "application/x-protobuf",
+                        first.isLogRecord ? Otlp.logs(spans) : Otlp.traces(spans));
+    }
+}

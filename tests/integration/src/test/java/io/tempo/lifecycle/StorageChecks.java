@@ -1,0 +1,87 @@
+package io.tempo.lifecycle;
+
+import io.tempo.simulation.SimulatedProcess;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+
+/** Compares the objects of the bucket and the files of running processes with the oracle. */
+final class StorageChecks {
+
+    /** A compaction window, and the longest block of Tempo 2. */
+    private static final Duration LONGEST_BLOCK = Duration.ofHours(2);
+
+    private final Model model;
+    private final StoredValues values = new StoredValues();
+
+    StorageChecks(Model model) {
+        this.model = model;
+    }
+
+    /** The keys of the objects, and the paths of the files, that have each span's value. */
+    Map<String, SortedSet<String>> holders() {
+        Map<String, byte[]> files = new HashMap<>();
+        model.keys("").forEach(key -> files.put(key, model.read(key)));
+        for (SimulatedProcess process : model.deployment.processes()) {
+            process.machine()
+                    .snapshot()
+                    .files()
+                    .forEach((path, content) -> files.put(path.toString(), content));
+        }
+        return values.holders(files);
+    }
+
+    /** Checks that nothing is kept too long. */
+    void checkErased() {
+        Map<String, SortedSet<String>> holders = holders();
+        for (ModelSpan span : model.oracle.spans().toList()) {
+            if (holders.containsKey(span.value) && model.oracle.mustBeErased(span)) {
+                throw new AssertionError(
+                        "not erased: %s is in %s".formatted(span, holders.get(span.value)));
+            }
+        }
+        checkBlockLengths(holders);
+    }
+
+    /** A block expires with its last span, so a long one keeps its first spans too long. */
+    private void checkBlockLengths(Map<String, SortedSet<String>> holders) {
+        Map<String, ModelSpan> firstOfBlock = new HashMap<>();
+        for (ModelSpan span :
+                model.oracle.spans().sorted(Comparator.comparing(s -> s.latestArrival)).toList()) {
+            for (String block : blocks(holders, span)) {
+                ModelSpan first = firstOfBlock.computeIfAbsent(block, _ -> span);
+                if (first.latestArrival.plus(LONGEST_BLOCK).isBefore(span.earliestArrival)) {
+                    throw new AssertionError(
+                            "merged across windows: %s has %s and %s"
+                                    .formatted(block, first, span));
+                }
+            }
+        }
+    }
+
+    /**
+     * Checks that nothing is deleted early, which also shows that the search for values finds them.
+     * All spans must have reached the bucket.
+     */
+    void checkStored(Duration deletionDelay) {
+        Map<String, SortedSet<String>> holders = holders();
+        for (ModelSpan span : model.oracle.spans().toList()) {
+            if (model.oracle.mustBeStored(span, deletionDelay) && blocks(holders, span).isEmpty()) {
+                throw new AssertionError("deleted: %s is in no block".formatted(span));
+            }
+        }
+    }
+
+    /** The folders in the bucket whose Parquet file has a span. */
+    static List<String> blocks(Map<String, SortedSet<String>> holders, ModelSpan span) {
+        return holders.getOrDefault(span.value, Collections.emptySortedSet()).stream()
+                .filter(key -> key.startsWith(span.trace.tenant) && key.endsWith("/data.parquet"))
+                .map(Model::folder)
+                .toList();
+    }
+}

@@ -1,0 +1,179 @@
+package io.tempo.simulation;
+
+import io.tempo.app.process.StartException;
+import io.tempo.app.process.TempoProcess;
+import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.tasks.PeriodicTask;
+import io.tempo.core.testing.FaultyObjectStore;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiPredicate;
+import java.util.function.Supplier;
+
+/** One run of a server on a {@link Machine}, from its start to its stop or kill. */
+public final class SimulatedProcess {
+
+    /** Above the process IDs of Linux, so that the product finds no such process running. */
+    private static final long FIRST_PID = 10_000_000;
+
+    private final Simulation simulation;
+    private final Machine machine;
+    private final long pid;
+    private final FaultyObjectStore bucket;
+    private final List<Task> tasks = new CopyOnWriteArrayList<>();
+    private final Set<String> kafkaClients = new ConcurrentSkipListSet<>();
+    private TempoProcess server;
+    private volatile BiPredicate<String, String> crashPoint = (_, _) -> false;
+    private volatile BiPredicate<String, String> pausePoint = (_, _) -> false;
+    private volatile boolean paused;
+
+    /** The disk at the moment of the kill; null while the process is alive. */
+    private volatile Machine.Snapshot diskAtDeath;
+
+    SimulatedProcess(Simulation simulation, Machine machine, int number) {
+        this.simulation = simulation;
+        this.machine = machine;
+        this.pid = FIRST_PID + number;
+        this.bucket = new FaultyObjectStore(simulation.bucket());
+        bucket.failWhen(this::beforeRequest);
+    }
+
+    void start(String yaml) {
+        try {
+            server = TempoProcess.start(ConfigLoader.loadYaml(name() + ".yaml", yaml));
+        } catch (StartException e) {
+            throw new AssertionError(name() + " does not start: " + e.getMessage(), e);
+        }
+    }
+
+    public String name() {
+        return machine.name();
+    }
+
+    public Machine machine() {
+        return machine;
+    }
+
+    long pid() {
+        return pid;
+    }
+
+    TempoProcess server() {
+        return server;
+    }
+
+    ObjectStore bucket() {
+        return bucket;
+    }
+
+    void connectsToKafkaAs(String clientId) {
+        if (isDead()) {
+            throw new IllegalStateException(name() + " was killed");
+        }
+        kafkaClients.add(clientId);
+    }
+
+    // ---- background work ----
+
+    <T extends Task> T add(T task) {
+        tasks.add(task);
+        return task;
+    }
+
+    void repeat(PeriodicTask task, Supplier<Duration> interval) {
+        add(new RepeatedTask(task, interval));
+    }
+
+    List<Task> dueTasks(Instant now) {
+        return paused || isDead()
+                ? List.of()
+                : tasks.stream().filter(task -> task.isDue(now)).toList();
+    }
+
+    /** Runs all that waits in thread pools; false if the process is dead. */
+    boolean drainExecutors() {
+        while (!isDead()) {
+            List<Task> waiting =
+                    tasks.stream()
+                            .filter(t -> t instanceof QueuedExecutor && t.isDue(simulation.now()))
+                            .toList();
+            if (waiting.isEmpty()) {
+                return true;
+            }
+            waiting.getFirst().step();
+        }
+        return false;
+    }
+
+    // ---- faults ----
+
+    /** Kills the process at the first bucket request, by operation and key, that matches. */
+    public void crashAt(BiPredicate<String, String> request) {
+        crashPoint = request;
+    }
+
+    /** Pauses the process before the first matching request of a worker or block-builder. */
+    public void pauseAt(BiPredicate<String, String> request) {
+        pausePoint = request;
+    }
+
+    /** Suspends all background work. The process still answers requests, from what it knows. */
+    public void pause() {
+        paused = true;
+    }
+
+    /** Ends a pause, and cancels the pause or crash that has not happened yet. */
+    public void resume() {
+        paused = false;
+        pausePoint = (_, _) -> false;
+        crashPoint = (_, _) -> false;
+    }
+
+    private void beforeRequest(String operation, String key) throws IOException {
+        if (Thread.currentThread() instanceof Coroutine thread && pausePoint.test(operation, key)) {
+            pausePoint = (_, _) -> false;
+            pause();
+            thread.yieldFor(Duration.ZERO);
+        }
+        if (crashPoint.test(operation, key)) {
+            die();
+        }
+        if (isDead()) {
+            throw new IOException(name() + " was killed");
+        }
+    }
+
+    /** From now on, nothing that the process does reaches its disk, the bucket or Kafka. */
+    synchronized void die() {
+        if (!isDead()) {
+            simulation.note("kill " + name());
+            diskAtDeath = machine.snapshot();
+            kafkaClients.forEach(simulation.kafka()::kill);
+        }
+    }
+
+    public boolean isDead() {
+        return diskAtDeath != null;
+    }
+
+    /** Shuts down in order, or frees the ports and threads of a dead process. */
+    void close() {
+        resume();
+        server.close();
+        for (Task task : tasks) {
+            if (task instanceof Coroutine thread) {
+                thread.abort();
+            }
+        }
+        if (isDead()) {
+            machine.restore(diskAtDeath);
+        }
+    }
+}

@@ -1,0 +1,12 @@
+package io.tempo.simulation;
+
+import java.time.Instant;
+
+/** Background work of a process, which advances only when the simulation runs it. */
+interface Task {
+
+    boolean isDue(Instant now);
+
+    /** Does the work up to the next point at which its thread would wait. */
+    void step();
+}
