@@ -13,7 +13,6 @@ import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,12 +44,21 @@ public final class BlockDeleter {
      * only those with a known successor: the others may be the last readable copy of their spans.
      */
     public List<CompactedBlock> obsolete(TenantId tenant) throws IOException {
+        FailedBlocks failed = new FailedBlocks();
+        List<CompactedBlock> obsolete = obsolete(tenant, failed);
+        failed.report();
+        return obsolete;
+    }
+
+    /** As {@link #obsolete(TenantId)}, but leaves out the blocks whose markers are unreadable. */
+    List<CompactedBlock> obsolete(TenantId tenant, FailedBlocks failed) throws IOException {
         KnownBlocks known = context.blocks().known(tenant);
         TenantBlocks blocks = known.blocks();
         Set<UUID> restorable = new HashSet<>();
-        expired.of(tenant, blocks).forEach(block -> restorable.add(block.meta().blockId()));
+        expired.of(tenant, blocks, failed).forEach(block -> restorable.add(block.meta().blockId()));
         return blocks.compacted().stream()
                 .filter(block -> !restorable.contains(block.meta().blockId()))
+                .filter(block -> !failed.holdBack(block.meta()))
                 .filter(b -> known.missing().isEmpty() || blocks.isReplaced(b.meta().blockId()))
                 .toList();
     }
@@ -62,36 +70,45 @@ public final class BlockDeleter {
     }
 
     /**
-     * Deletes blocks in batches, each as {@link #delete(TenantId, BlockMeta)} does.
+     * Deletes compacted blocks in batches, except those that are in a job, that the store has as
+     * live, or whose successor is missing. The meta is deleted last, so a block whose deletion
+     * fails stays listed and is tried again.
      *
-     * @throws IOException the first failure; the other blocks of its level are deleted
+     * @throws IOException the first failure, after all blocks are deleted that neither have failed
+     *     nor replace one that has
      */
     public void delete(TenantId tenant, List<CompactedBlock> blocks) throws IOException {
-        List<BlockMeta> metas = blocks.stream().map(CompactedBlock::meta).toList();
-        record(tenant, metas);
-        // Inputs before their successors, which then have no markers to remove.
-        Map<Integer, List<BlockMeta>> byLevel =
-                new TreeMap<>(
-                        metas.stream().collect(Collectors.groupingBy(BlockMeta::compactionLevel)));
-        for (List<BlockMeta> level : byLevel.values()) {
-            deleteFiles(tenant, level);
-        }
+        FailedBlocks failed = new FailedBlocks();
+        delete(tenant, blocks.stream().map(CompactedBlock::meta).toList(), failed);
+        failed.report();
     }
 
     /**
-     * Deletes a compacted block, unless it is in a job, the store has it as live, or its successor
-     * is missing. The meta is deleted last, so a block whose deletion fails stays listed and is
-     * tried again.
+     * As {@link #delete(TenantId, List)}, but adds the failures to {@code failed}.
      *
      * @return bytes deleted
      */
-    long delete(TenantId tenant, BlockMeta block) throws IOException {
-        record(tenant, List.of(block));
-        return deleteFiles(tenant, List.of(block));
+    long delete(TenantId tenant, List<BlockMeta> blocks, FailedBlocks failed) throws IOException {
+        record(tenant, blocks, failed);
+        // Inputs before their successors, which then have no markers to remove.
+        Map<Integer, List<BlockMeta>> byLevel =
+                new TreeMap<>(
+                        blocks.stream().collect(Collectors.groupingBy(BlockMeta::compactionLevel)));
+        long bytes = 0;
+        for (List<BlockMeta> level : byLevel.values()) {
+            List<BlockMeta> free = level.stream().filter(b -> !failed.holdBack(b)).toList();
+            // The inputs of a merge are neighbours in time, and share the check of their successor.
+            for (List<BlockMeta> some :
+                    Lists.partition(RetentionPlan.oldestFirst(free), BATCH_BLOCKS)) {
+                bytes += new DeletionBatch(ledger, context, expired, tenant, failed).delete(some);
+            }
+        }
+        return bytes;
     }
 
     /** Only blocks of received spans can be written a second time under their id. */
-    private void record(TenantId tenant, List<BlockMeta> blocks) throws IOException {
+    private void record(TenantId tenant, List<BlockMeta> blocks, FailedBlocks failed)
+            throws IOException {
         List<UUID> received =
                 blocks.stream()
                         .filter(block -> block.compactionLevel() == 0)
@@ -107,24 +124,8 @@ public final class BlockDeleter {
         } catch (IOException e) {
             // A full disk has no room for the record until blocks are deleted.
             if (context.disk().room().usable() > FULL_DISK_BYTES) {
-                throw e;
+                received.forEach(block -> failed.add(block, e));
             }
         }
-    }
-
-    private long deleteFiles(TenantId tenant, List<BlockMeta> blocks) throws IOException {
-        long bytes = 0;
-        List<IOException> failures = new ArrayList<>();
-        // The inputs of a merge are neighbours in time, and share the check of their successor.
-        for (List<BlockMeta> some :
-                Lists.partition(RetentionPlan.oldestFirst(blocks), BATCH_BLOCKS)) {
-            DeletionBatch batch = new DeletionBatch(ledger, context, expired, tenant);
-            bytes += batch.delete(some);
-            batch.failure().ifPresent(failures::add);
-        }
-        if (!failures.isEmpty()) {
-            throw failures.getFirst();
-        }
-        return bytes;
     }
 }

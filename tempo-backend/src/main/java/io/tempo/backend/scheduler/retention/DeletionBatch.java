@@ -14,11 +14,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,7 +38,7 @@ final class DeletionBatch {
     /** The blocks that have passed all steps so far. */
     private final Map<UUID, Folder> folders = new ConcurrentHashMap<>();
 
-    private final Queue<IOException> failures = new ConcurrentLinkedQueue<>();
+    private final FailedBlocks failed;
 
     /** A block, the block that it is linked to, and its objects. */
     private record Folder(BlockMeta block, Optional<UUID> successor, List<ObjectInfo> objects) {
@@ -57,7 +55,13 @@ final class DeletionBatch {
         }
     }
 
-    DeletionBatch(Ledger ledger, SchedulerContext context, ExpiredBlocks expired, TenantId tenant) {
+    DeletionBatch(
+            Ledger ledger,
+            SchedulerContext context,
+            ExpiredBlocks expired,
+            TenantId tenant,
+            FailedBlocks failed) {
+        this.failed = failed;
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;
@@ -97,11 +101,6 @@ final class DeletionBatch {
                 .flatMap(folder -> folder.objects.stream())
                 .mapToLong(ObjectInfo::size)
                 .sum();
-    }
-
-    /** The first reason why a block was not deleted although it should have been. */
-    Optional<IOException> failure() {
-        return Optional.ofNullable(failures.peek());
     }
 
     private void examine(BlockMeta block) throws IOException {
@@ -158,9 +157,14 @@ final class DeletionBatch {
     private void deleteObjects(Function<Folder, Stream<String>> keys) throws IOException {
         List<String> all = new ArrayList<>();
         folders.values().forEach(folder -> keys.apply(folder).forEach(all::add));
-        Map<String, IOException> failed = store.objects().deleteAll(all, concurrency);
-        failures.addAll(failed.values());
-        folders.values().removeIf(folder -> keys.apply(folder).anyMatch(failed::containsKey));
+        Map<String, IOException> errors = store.objects().deleteAll(all, concurrency);
+        for (Folder folder : List.copyOf(folders.values())) {
+            Optional<String> key = keys.apply(folder).filter(errors::containsKey).findFirst();
+            if (key.isPresent()) {
+                failed.add(folder.id(), errors.get(key.get()));
+                folders.remove(folder.id());
+            }
+        }
     }
 
     /** Runs a step in parallel. If it fails for an item, that item's block leaves the batch. */
@@ -171,13 +175,7 @@ final class DeletionBatch {
                 items,
                 concurrency,
                 item -> {
-                    try {
-                        step.run(item);
-                    } catch (IOException e) {
-                        if (Thread.currentThread().isInterrupted()) {
-                            throw e;
-                        }
-                        failures.add(e);
+                    if (!failed.attempt(block.apply(item), () -> step.run(item))) {
                         folders.remove(block.apply(item));
                     }
                 });

@@ -9,7 +9,6 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.retry.Backoff;
-import io.tempo.core.storage.blocks.CompactedBlock;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +36,9 @@ public final class DiskSpace {
 
     /** A deletion counts if this share of its bytes shows up as free space. */
     private static final double FREED_SHARE = 0.25;
+
+    /** If no block can be deleted, not all of them must expire in the attempt. */
+    private static final int MAX_FAILURES = 8;
 
     private final Ledger ledger;
     private final SchedulerContext context;
@@ -78,41 +80,47 @@ public final class DiskSpace {
         if (hasRoomFor(0)) {
             return;
         }
-        deleteCompacted();
+        FailedBlocks failed = new FailedBlocks();
+        deleteCompacted(failed);
         if (futile > 0 && usable() >= resumeAtBytes) {
             futile = 0;
             pause.succeeded();
         }
         if (!hasRoomFor(0) && pause.isDue(context.clocks().monotonic())) {
-            deleteOldest(reserved(context.disk().room()));
+            deleteOldest(reserved(context.disk().room()), failed);
         }
+        failed.report();
     }
 
-    private void deleteCompacted() throws IOException {
+    private void deleteCompacted(FailedBlocks failed) throws IOException {
         for (TenantId tenant : context.blocks().tenants()) {
             if (!context.policy().apply(tenant).disabled()) {
-                List<CompactedBlock> blocks = new ArrayList<>(deleter.obsolete(tenant));
-                for (Expired block : expired.of(tenant)) {
+                List<BlockMeta> blocks = new ArrayList<>();
+                deleter.obsolete(tenant, failed).forEach(block -> blocks.add(block.meta()));
+                for (Expired block : expired.of(tenant, context.blocks().blocks(tenant), failed)) {
                     if (!ledger.state().retention().isHeld(block.expiry().hold())) {
-                        blocks.add(block.block());
+                        blocks.add(block.meta());
                     }
                 }
-                deleter.delete(tenant, blocks);
+                deleter.delete(tenant, blocks, failed);
             }
         }
     }
 
-    private void deleteOldest(long reserved) throws IOException {
-        for (BlockMeta block : candidates(reserved)) {
+    private void deleteOldest(long reserved, FailedBlocks failed) throws IOException {
+        int failures = 0;
+        for (BlockMeta block : candidates(reserved, failed)) {
             long before = usable();
-            if (before >= reserved + reserved / 2) {
+            if (before >= reserved + reserved / 2 || failures == MAX_FAILURES) {
                 return;
             }
-            TenantId tenant = new TenantId(block.tenantId());
-            if (expired.expire(tenant, block, new ExpiredBlocks.Expiry("the disk is full", null))) {
-                context.metrics().markedForDeletion.increment();
+            if (failed.holdBack(block)) {
+                continue;
             }
-            long deleted = deleter.delete(tenant, block);
+            TenantId tenant = new TenantId(block.tenantId());
+            failed.attempt(block.blockId(), () -> expire(tenant, block));
+            long deleted = deleter.delete(tenant, List.of(block), failed);
+            failures += failed.holdBack(block) ? 1 : 0;
             if (deleted > 0) {
                 LOG.info(
                         "the disk has only {} bytes free: deleted block {} of tenant {}, which"
@@ -125,6 +133,12 @@ public final class DiskSpace {
                     return;
                 }
             }
+        }
+    }
+
+    private void expire(TenantId tenant, BlockMeta block) throws IOException {
+        if (expired.expire(tenant, block, new ExpiredBlocks.Expiry("the disk is full", null))) {
+            context.metrics().markedForDeletion.increment();
         }
     }
 
@@ -151,12 +165,12 @@ public final class DiskSpace {
      * The blocks that may be deleted, oldest first. The newest {@code reserved} bytes stay in any
      * case, since other programs may be filling the disk.
      */
-    private List<BlockMeta> candidates(long reserved) throws IOException {
+    private List<BlockMeta> candidates(long reserved, FailedBlocks failed) throws IOException {
         List<BlockMeta> all = new ArrayList<>();
         for (TenantId tenant : context.blocks().tenants()) {
             CompactionPolicy policy = context.policy().apply(tenant);
             if (!policy.disabled() && policy.retention().yieldsToFullDisk()) {
-                Collection<BlockMeta> blocks = expired.withLive(tenant);
+                Collection<BlockMeta> blocks = expired.withLive(tenant, failed);
                 context.sizes().measure(tenant, blocks);
                 all.addAll(blocks);
             }

@@ -99,6 +99,14 @@ public final class ExpiredBlocks {
 
     /** The expired blocks among a snapshot of the tenant's blocks. */
     public List<Expired> of(TenantId tenant, TenantBlocks blocks) throws IOException {
+        FailedBlocks failed = new FailedBlocks();
+        List<Expired> expired = of(tenant, blocks, failed);
+        failed.report();
+        return expired;
+    }
+
+    /** As {@link #of(TenantId, TenantBlocks)}, without the blocks whose markers are unreadable. */
+    List<Expired> of(TenantId tenant, TenantBlocks blocks, FailedBlocks failed) throws IOException {
         Map<UUID, CompactedBlock> candidates = new HashMap<>();
         for (CompactedBlock block : blocks.compacted()) {
             if (!blocks.isReplaced(block.meta().blockId())) {
@@ -112,21 +120,31 @@ public final class ExpiredBlocks {
                 candidates.keySet().stream().filter(id -> !found.containsKey(id)).toList(),
                 context.settings().retentionConcurrency(),
                 id -> {
-                    Optional<Expiry> marker = read(tenant, id);
-                    found.put(id, marker);
-                    cached.putIfAbsent(id, marker);
+                    if (failed.attempt(id, () -> found.put(id, read(tenant, id)))) {
+                        cached.putIfAbsent(id, found.get(id));
+                    }
                 });
         List<Expired> expired = new ArrayList<>();
         candidates.forEach(
-                (id, block) -> found.get(id).ifPresent(e -> expired.add(new Expired(block, e))));
+                (id, block) ->
+                        found.getOrDefault(id, Optional.empty())
+                                .ifPresent(e -> expired.add(new Expired(block, e))));
         return expired;
     }
 
     /** The live and the expired blocks of a tenant: all that queries read now or may read again. */
     public List<BlockMeta> withLive(TenantId tenant) throws IOException {
+        FailedBlocks failed = new FailedBlocks();
+        List<BlockMeta> all = withLive(tenant, failed);
+        failed.report();
+        return all;
+    }
+
+    /** As {@link #withLive(TenantId)}, without the blocks whose markers are unreadable. */
+    List<BlockMeta> withLive(TenantId tenant, FailedBlocks failed) throws IOException {
         TenantBlocks blocks = context.blocks().blocks(tenant);
         Set<BlockMeta> all = new LinkedHashSet<>(blocks.live());
-        of(tenant, blocks).forEach(block -> all.add(block.meta()));
+        of(tenant, blocks, failed).forEach(block -> all.add(block.meta()));
         return List.copyOf(all);
     }
 

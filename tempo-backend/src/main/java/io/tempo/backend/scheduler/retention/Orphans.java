@@ -39,7 +39,7 @@ final class Orphans {
         this.context = context;
     }
 
-    void delete(TenantId tenant) throws IOException {
+    void delete(TenantId tenant, FailedBlocks failed) throws IOException {
         BlockStore store = context.store();
         Set<UUID> now = store.remains(tenant, context.clocks().now().minus(AGE));
         now.removeAll(ledger.state().busy());
@@ -54,13 +54,19 @@ final class Orphans {
             return;
         }
         for (UUID block : now) {
-            if (before.contains(block)
-                    && !(store.has(tenant, block, BlockStore.META)
-                            && store.has(tenant, block, BlockStore.DATA))) {
+            if (before.contains(block)) {
                 ledger.check();
-                store.delete(tenant, block);
-                LOG.info("deleted the remains of unfinished block {} of tenant {}", block, tenant);
+                failed.attempt(block, () -> deleteIfUnfinished(tenant, block));
             }
+        }
+    }
+
+    private void deleteIfUnfinished(TenantId tenant, UUID block) throws IOException {
+        BlockStore store = context.store();
+        if (!(store.has(tenant, block, BlockStore.META)
+                && store.has(tenant, block, BlockStore.DATA))) {
+            store.delete(tenant, block);
+            LOG.info("deleted the remains of unfinished block {} of tenant {}", block, tenant);
         }
     }
 }

@@ -121,31 +121,29 @@ public final class Retention {
         }
     }
 
-    /**
-     * The tenants of the store; adds those whose markers or sizes cannot be read to {@code
-     * unreadable}.
-     */
+    /** The tenants of the store; adds those whose sizes cannot be read to {@code unreadable}. */
     private List<RetentionPlan.Tenant> tenants(Set<TenantId> unreadable) throws IOException {
         List<RetentionPlan.Tenant> tenants = new ArrayList<>();
         for (TenantId tenant : context.store().tenants()) {
             adoptStranded(tenant);
             TenantBlocks blocks = context.blocks().blocks(tenant);
             CompactionPolicy policy = context.policy().apply(tenant);
-            List<Expired> restorable = List.of();
+            FailedBlocks failed = new FailedBlocks();
+            List<Expired> restorable = expired.of(tenant, blocks, failed);
             try {
-                restorable = expired.of(tenant, blocks);
                 if (context.settings().maxBytes() > 0 || policy.retention().maxBytes() > 0) {
-                    context.sizes().measure(tenant, expired.withLive(tenant));
+                    context.sizes().measure(tenant, expired.withLive(tenant, failed));
                 }
             } catch (IOException e) {
                 unreadable.add(tenant);
                 context.metrics().retentionErrors.increment();
                 LOG.warn(
-                        "cannot read the expired blocks or the sizes of tenant {}: {}",
+                        "cannot read the sizes of the blocks of tenant {}: {}",
                         tenant,
                         e.getMessage());
             }
-            tenants.add(new RetentionPlan.Tenant(tenant, policy, blocks.live(), restorable));
+            tenants.add(
+                    new RetentionPlan.Tenant(tenant, policy, blocks.live(), restorable, failed));
         }
         context.sizes().retain(tenants.stream().map(RetentionPlan.Tenant::id).toList());
         return tenants;
@@ -163,17 +161,20 @@ public final class Retention {
 
     private void apply(RetentionPlan.Tenant tenant, RetentionPlan plan, boolean deletes)
             throws IOException {
-
         restore(tenant, plan);
-        markReplaced(tenant.id());
+        markReplaced(tenant.id(), tenant.failed());
         expire(tenant, plan);
-        holds.endIfUnused(tenant, plan);
-        measureHolds(tenant.id());
+        if (tenant.failed().isEmpty()) {
+            // Otherwise a block with an unreadable marker may still need its hold.
+            holds.endIfUnused(tenant, plan);
+        }
+        measureHolds(tenant.id(), tenant.failed());
         if (deletes && !tenant.policy().disabled()) {
             logSpared(tenant);
             delete(tenant, plan);
-            orphans.delete(tenant.id());
+            orphans.delete(tenant.id(), tenant.failed());
         }
+        tenant.failed().report();
     }
 
     private void restore(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
@@ -181,10 +182,17 @@ public final class Retention {
         for (Expired block : tenant.expired()) {
             // A stranded block expires afterwards if it must, with the usual delays.
             if ((block.isStranded() || plan.keeps(block.meta()))
-                    && redactions.allowsRestoring(tenant.id(), block.meta().blockId())
-                    && expired.restore(tenant.id(), block.meta())) {
-                restored.add(block.meta());
-                context.metrics().restored.increment();
+                    && redactions.allowsRestoring(tenant.id(), block.meta().blockId())) {
+                ledger.check();
+                tenant.failed()
+                        .attempt(
+                                block.meta().blockId(),
+                                () -> {
+                                    if (expired.restore(tenant.id(), block.meta())) {
+                                        restored.add(block.meta());
+                                        context.metrics().restored.increment();
+                                    }
+                                });
             }
         }
         if (!restored.isEmpty()) {
@@ -206,7 +214,7 @@ public final class Retention {
      * Marks blocks that a live block replaces and no commit covers. A live-store that was killed
      * before it had recorded a flush uploads the block again, possibly after it was merged.
      */
-    private void markReplaced(TenantId tenant) throws IOException {
+    private void markReplaced(TenantId tenant, FailedBlocks failed) throws IOException {
         Set<UUID> busy = ledger.state().busy();
         TenantBlocks blocks = context.blocks().blocks(tenant);
         for (BlockMeta block : blocks.unmarked()) {
@@ -217,7 +225,8 @@ public final class Retention {
                                 .filter(other -> other.replaces().contains(id))
                                 .map(BlockMeta::blockId)
                                 .findFirst();
-                marker.replace(tenant, List.of(id), successor, List.of());
+                ledger.check();
+                failed.attempt(id, () -> marker.replace(tenant, List.of(id), successor, List.of()));
             }
         }
     }
@@ -227,9 +236,19 @@ public final class Retention {
         Map<String, List<BlockMeta>> byReason = new LinkedHashMap<>();
         for (BlockMeta block : tenant.live()) {
             String reason = plan.reason(block);
-            if (reason != null && expired.expire(tenant.id(), block, new Expiry(reason, hold))) {
-                byReason.computeIfAbsent(reason, _ -> new ArrayList<>()).add(block);
-                context.metrics().markedForDeletion.increment();
+            if (reason != null && !tenant.failed().holdBack(block)) {
+                ledger.check();
+                tenant.failed()
+                        .attempt(
+                                block.blockId(),
+                                () -> {
+                                    if (expired.expire(
+                                            tenant.id(), block, new Expiry(reason, hold))) {
+                                        byReason.computeIfAbsent(reason, _ -> new ArrayList<>())
+                                                .add(block);
+                                        context.metrics().markedForDeletion.increment();
+                                    }
+                                });
             }
         }
         byReason.forEach(
@@ -243,8 +262,8 @@ public final class Retention {
                                 reason));
     }
 
-    private void measureHolds(TenantId tenant) throws IOException {
-        List<Expired> blocks = expired.of(tenant);
+    private void measureHolds(TenantId tenant, FailedBlocks failed) throws IOException {
+        List<Expired> blocks = expired.of(tenant, context.blocks().blocks(tenant), failed);
         for (RetentionState.Cause cause : RetentionState.Cause.values()) {
             List<BlockMeta> held = new ArrayList<>();
             Duration remaining = Duration.ZERO;
@@ -285,7 +304,8 @@ public final class Retention {
     }
 
     private void delete(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
-        List<CompactedBlock> blocks = new ArrayList<>(deleter.obsolete(tenant.id()));
+        List<CompactedBlock> blocks =
+                new ArrayList<>(deleter.obsolete(tenant.id(), tenant.failed()));
         if (redactions.isOpen(tenant.id())) {
             // A block without a successor still tells live-stores to leave out their copy of it.
             TenantBlocks listed = context.blocks().blocks(tenant.id());
@@ -298,6 +318,8 @@ public final class Retention {
                 blocks.add(block.block());
             }
         }
-        deleter.delete(tenant.id(), blocks.stream().filter(deleter::isDue).toList());
+        List<BlockMeta> due =
+                blocks.stream().filter(deleter::isDue).map(CompactedBlock::meta).toList();
+        deleter.delete(tenant.id(), due, tenant.failed());
     }
 }

@@ -29,9 +29,17 @@ public final class RetentionPlan {
     private final Map<UUID, String> reasons = new HashMap<>();
     private final BlockSizes sizes;
 
-    /** The policy and the blocks of a tenant. */
+    /**
+     * The policy and the blocks of a tenant.
+     *
+     * @param failed in this pass; a block whose marker is unreadable is not among the expired
+     */
     record Tenant(
-            TenantId id, CompactionPolicy policy, List<BlockMeta> live, List<Expired> expired) {
+            TenantId id,
+            CompactionPolicy policy,
+            List<BlockMeta> live,
+            List<Expired> expired,
+            FailedBlocks failed) {
 
         /** Live and expired blocks. A block whose rename was interrupted is both. */
         Set<BlockMeta> blocks() {
