@@ -36,7 +36,7 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
     public DropFilter filter(Lists lists) {
         List<MatchingTraces> queries = new ArrayList<>();
         for (Rule rule : rules) {
-            queries.add(MatchingTraces.forDeletion(TraceSelector.parse(rule.query)));
+            queries.add(MatchingTraces.forRetention(TraceSelector.parse(rule.query)));
         }
         return table -> expired(table, queries);
     }

@@ -126,7 +126,7 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
         long start = times().min();
         long end = times().max();
         if (query != null) {
-            MatchingTraces matching = MatchingTraces.forDeletion(parse(query)).between(start, end);
+            MatchingTraces matching = MatchingTraces.forRedaction(parse(query)).between(start, end);
             return matching::in;
         }
         Set<TraceId> ids = new HashSet<>(traceIds);

@@ -191,7 +191,7 @@ final class LogRecordProperties {
     }
 
     private static List<TraceId> traceIds(TraceTable table, String query) {
-        return MatchingTraces.forDeletion(TraceQl.parseAndValidate(query)).find(table).stream()
+        return MatchingTraces.forRetention(TraceQl.parseAndValidate(query)).find(table).stream()
                 .mapToObj(table::traceId)
                 .toList();
     }

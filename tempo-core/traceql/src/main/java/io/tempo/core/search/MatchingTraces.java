@@ -27,12 +27,18 @@ public final class MatchingTraces {
     private final long startNanos;
     private final long endNanos;
 
-    private final boolean findsLoneRecords;
+    private final Records records;
 
-    private MatchingTraces(
-            QueryPlan plan, long startNanos, long endNanos, boolean findsLoneRecords) {
+    /** The log records that count as spans, besides those that the query asks for. */
+    private enum Records {
+        NONE,
+        OF_TRACES_WITHOUT_SPANS,
+        ALL
+    }
+
+    private MatchingTraces(QueryPlan plan, long startNanos, long endNanos, Records records) {
         this.plan = plan;
-        this.findsLoneRecords = findsLoneRecords;
+        this.records = records;
         this.startNanos = startNanos;
         this.endNanos = endNanos;
     }
@@ -44,26 +50,36 @@ public final class MatchingTraces {
      * @throws TraceQlException if it is a metrics query
      */
     public static MatchingTraces of(Query query) {
-        return new MatchingTraces(QueryPlan.of(query), 0, 0, false);
+        return new MatchingTraces(QueryPlan.of(query), 0, 0, Records.NONE);
     }
 
     /** The traces that a pipeline finds, without a time range. */
     public static MatchingTraces of(Pipeline pipeline) {
-        return new MatchingTraces(QueryPlan.of(pipeline), 0, 0, false);
+        return new MatchingTraces(QueryPlan.of(pipeline), 0, 0, Records.NONE);
     }
 
     /**
-     * The traces that retention or a redaction deletes with a query. If it only tests resources or
-     * trace ids, these include the traces that have nothing but log records, which would otherwise
-     * outlive the spans of their service.
+     * The traces that a redaction deletes with a query: those that a search finds, and those that
+     * match when all log records count as spans. Records thus never make the result depend on
+     * whether a table has whole traces.
      */
-    public static MatchingTraces forDeletion(Query query) {
+    public static MatchingTraces forRedaction(Query query) {
+        return new MatchingTraces(QueryPlan.of(query), 0, 0, Records.ALL);
+    }
+
+    /**
+     * The traces that a retention rule applies to; tables must have whole traces. If the query only
+     * tests resources or trace ids, these include the traces that have nothing but log records,
+     * which would otherwise outlive the spans of their service.
+     */
+    public static MatchingTraces forRetention(Query query) {
         QueryPlan plan = QueryPlan.of(query);
         boolean isOfResources =
                 plan.pipeline().stages().stream().allMatch(SpansetFilter.class::isInstance)
                         && !plan.readsAllAttributes()
                         && plan.fieldsRead().stream().allMatch(MatchingTraces::isOfResourceOrId);
-        return new MatchingTraces(plan, 0, 0, isOfResources);
+        return new MatchingTraces(
+                plan, 0, 0, isOfResources ? Records.OF_TRACES_WITHOUT_SPANS : Records.NONE);
     }
 
     private static boolean isOfResourceOrId(FieldExpression.Field field) {
@@ -85,7 +101,7 @@ public final class MatchingTraces {
 
     /** Those of them that overlap a window; unix nanoseconds, both included. */
     public MatchingTraces between(long newStartNanos, long newEndNanos) {
-        return new MatchingTraces(plan, newStartNanos, newEndNanos, findsLoneRecords);
+        return new MatchingTraces(plan, newStartNanos, newEndNanos, records);
     }
 
     /**
@@ -106,10 +122,10 @@ public final class MatchingTraces {
     /** As {@link #in}, but throws {@link UncheckedIOException}. */
     public BitSet find(TraceTable table) {
         BitSet found = find(plan, table);
-        if (findsLoneRecords && table.mayHaveLogRecords()) {
+        if (records != Records.NONE && table.mayHaveLogRecords()) {
             int[] first = VisibleSpans.of(table).traceSpanStart();
             find(plan.seeingRecords(List.of(LogRecordConditions.ANY_RECORD)), table).stream()
-                    .filter(trace -> first[trace] == first[trace + 1])
+                    .filter(trace -> records == Records.ALL || first[trace] == first[trace + 1])
                     .forEach(found::set);
         }
         return found;
