@@ -1,5 +1,9 @@
 package io.tempo.backend.job;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.search.MatchingTraces;
@@ -7,10 +11,13 @@ import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpanRelations;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * Traces whose retention has ended. The first rule that matches a trace decides.
@@ -30,6 +37,33 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
     /** Takes rules that the configuration has validated. */
     public ExpiredTraces {
         rules = List.copyOf(rules);
+    }
+
+    /**
+     * The value of {@link BlockMeta#retentionApplied} for a block without these traces: a hash of
+     * the queries, a colon, and for each rule and then for the other traces a 1 if they have
+     * expired, else a 0. It has no text of the queries, which may name personal data.
+     */
+    public String signature() {
+        Hasher queries = Hashing.sha256().newHasher();
+        StringBuilder flags = new StringBuilder();
+        for (Rule rule : rules) {
+            queries.putInt(rule.query.length()).putString(rule.query, StandardCharsets.UTF_8);
+            flags.append(rule.expired ? '1' : '0');
+        }
+        return HexFormat.of().toHexDigits(queries.hash().asLong()) + ":" + flags + (others ? 1 : 0);
+    }
+
+    /**
+     * Whether these traces are all among those with a {@link #signature}, which may be any text.
+     */
+    public boolean areCoveredBy(String signature) {
+        String own = signature();
+        int flags = own.indexOf(':') + 1;
+        return signature.length() == own.length()
+                && signature.regionMatches(0, own, 0, flags)
+                && IntStream.range(flags, own.length())
+                        .allMatch(i -> own.charAt(i) == '0' || signature.charAt(i) == '1');
     }
 
     @Override

@@ -77,8 +77,11 @@ final class ActiveScheduler {
     /** The last heartbeat of each job; none for jobs that the previous lease holder assigned. */
     private final Map<UUID, Long> heartbeatNanos = new ConcurrentHashMap<>();
 
-    /** The space that the output of each merge may take. Guarded by the job lock. */
-    private final Map<UUID, Long> mergeBytes = new HashMap<>();
+    /** The merges that this scheduler has assigned, by job. Guarded by the job lock. */
+    private final Map<UUID, Assigned> assigned = new HashMap<>();
+
+    /** A merge, and the space that its output may take. */
+    private record Assigned(MergeQueue.Merge merge, long bytes) {}
 
     ActiveScheduler(
             Ledger ledger,
@@ -192,7 +195,7 @@ final class ActiveScheduler {
                         && knowsAllParts(merge)
                         && areIdle(merge.inputs())) {
                     BlockJob job = begin(merge, worker);
-                    mergeBytes.put(job.id(), bytes);
+                    assigned.put(job.id(), new Assigned(merge, bytes));
                     return Optional.of(job);
                 }
                 context.metrics().dropped(merge.tenant(), merge.kind());
@@ -203,8 +206,8 @@ final class ActiveScheduler {
     }
 
     private long bytesOfRunningMerges() {
-        mergeBytes.keySet().retainAll(ledger.state().jobs().stream().map(RunningJob::id).toList());
-        return mergeBytes.values().stream().mapToLong(Long::longValue).sum();
+        assigned.keySet().retainAll(ledger.state().jobs().stream().map(RunningJob::id).toList());
+        return assigned.values().stream().mapToLong(Assigned::bytes).sum();
     }
 
     /** As {@link JobSource#nextIndexJob}. */
@@ -246,7 +249,7 @@ final class ActiveScheduler {
                         merge.kind(),
                         merge.tenant(),
                         inputs(merge.tenant(), merge.inputs()),
-                        RewrittenBlocks.id(merge.asOf()),
+                        UUID.randomUUID(),
                         merge.operation(context.blocks().blocks(merge.tenant()).live())),
                 worker,
                 null);
@@ -379,6 +382,13 @@ final class ActiveScheduler {
         if (job.redaction() == null) {
             ledger.changeNowStoreLater(state -> state.committing(commit));
             redactions.replaced(job.inputs(), job.output());
+            if (job.kind() == JobKind.RETENTION) {
+                LOG.info(
+                        "trace_retention rewrote block {} of tenant {}: {}",
+                        job.inputs().getFirst(),
+                        job.tenant(),
+                        outcome(block));
+            }
             return Optional.of(commit);
         }
         long found = traces(job) - (block == null ? 0 : block.totalObjects());
@@ -416,8 +426,8 @@ final class ActiveScheduler {
         for (UUID input : job.inputs()) {
             if (job.redaction() != null) {
                 redactions.markClean(job.redaction(), input);
-            } else {
-                merges.partlyExpired().isClean(input, job.began());
+            } else if (assigned.containsKey(job.id())) {
+                merges.partlyExpired().isClean(input, assigned.get(job.id()).merge.expired());
             }
         }
         ended(job, true, "%,d traces found, nothing written".formatted(found));

@@ -67,25 +67,21 @@ final class MergeQueue {
      * Blocks of a tenant to be merged, or one that is to be rewritten.
      *
      * @param expired traces to drop; null if all stay
-     * @param asOf the time as of which they have expired
      * @param originals if there are any, the only input loses the traces that these have too
      */
     record Merge(
             TenantId tenant,
             List<BlockMeta> inputs,
             ExpiredTraces expired,
-            Instant asOf,
             List<BlockMeta> originals) {
 
-        Merge(TenantId tenant, List<BlockMeta> inputs, ExpiredTraces expired, Instant asOf) {
-            this(tenant, inputs, expired, asOf, List.of());
+        Merge(TenantId tenant, List<BlockMeta> inputs, ExpiredTraces expired) {
+            this(tenant, inputs, expired, List.of());
         }
 
         /** A merge that drops no expired traces. */
         static Merge of(TenantId tenant, List<BlockMeta> inputs, List<BlockMeta> originals) {
-            Instant unchanged =
-                    Collections.min(inputs.stream().map(RewrittenBlocks::withoutExpired).toList());
-            return new Merge(tenant, inputs, null, unchanged, originals);
+            return new Merge(tenant, inputs, null, originals);
         }
 
         JobKind kind() {
@@ -280,12 +276,12 @@ final class MergeQueue {
             }
             BlockMeta last = Collections.max(inputs, Comparator.comparing(BlockMeta::endTime));
             Lifetime lifetime = policy.retention().of(last, retentionSince);
-            merges.add(new Merge(tenant, inputs, lifetime.expired(asOf), asOf));
+            merges.add(new Merge(tenant, inputs, lifetime.expired(asOf)));
         }
         for (BlockMeta block : free) {
             Lifetime lifetime = policy.retention().of(block, retentionSince);
             if (!merged.contains(block) && partlyExpired.test(block, lifetime, asOf)) {
-                merges.add(new Merge(tenant, List.of(block), lifetime.expired(asOf), asOf));
+                merges.add(new Merge(tenant, List.of(block), lifetime.expired(asOf)));
             } else if (!merged.contains(block)
                     && DedicatedColumns.hasRepeatedName(block.dedicatedColumns())) {
                 // Tempo misreads such a block; the rewritten one has one column for each name.
@@ -326,7 +322,7 @@ final class MergeQueue {
         for (PossibleDuplicate candidate : context.blocks().blocks(tenant).possibleDuplicates()) {
             BlockMeta block = candidate.block();
             Merge merge =
-                    RewrittenBlocks.isRewritten(block)
+                    !block.replaces().isEmpty()
                             ? Merge.of(tenant, candidate.blocks(), List.of())
                             : Merge.of(tenant, List.of(block), candidate.originals());
             List<UUID> ids = merge.inputs.stream().map(BlockMeta::blockId).toList();

@@ -1,5 +1,6 @@
 package io.tempo.backend.scheduler;
 
+import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.scheduler.state.Lifetime;
 import io.tempo.core.block.BlockMeta;
 
@@ -13,14 +14,14 @@ import java.util.concurrent.ConcurrentHashMap;
 final class PartlyExpired {
 
     /**
-     * Blocks in which a worker found no expired traces. Not stored: a new lease holder scans them
-     * again, which is cheaper than rewriting them.
+     * Blocks in which a worker found no expired traces, with the signature of those that it looked
+     * for. Not stored: a new lease holder scans them again, which is cheaper than rewriting them.
      */
-    private final Map<UUID, Instant> clean = new ConcurrentHashMap<>();
+    private final Map<UUID, String> clean = new ConcurrentHashMap<>();
 
     /** Notes that a worker found nothing to drop from a block; callable from any thread. */
-    void isClean(UUID block, Instant asOf) {
-        clean.put(block, asOf);
+    void isClean(UUID block, ExpiredTraces sought) {
+        clean.put(block, sought.signature());
     }
 
     /** Forgets all blocks but these. */
@@ -36,8 +37,9 @@ final class PartlyExpired {
                 || !block.version().isWritable()) {
             return false;
         }
-        Instant without =
-                clean.getOrDefault(block.blockId(), RewrittenBlocks.withoutExpired(block));
-        return lifetime.lastExpiry(now).filter(expiry -> expiry.isAfter(without)).isPresent();
+        ExpiredTraces expired = lifetime.expired(now);
+        return expired != null
+                && !expired.areCoveredBy(block.retentionApplied())
+                && !expired.areCoveredBy(clean.getOrDefault(block.blockId(), ""));
     }
 }

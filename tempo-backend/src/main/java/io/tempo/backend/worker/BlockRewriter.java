@@ -5,6 +5,7 @@ import com.google.common.io.Closer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
+import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.TraceChoice;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
@@ -318,7 +319,14 @@ public final class BlockRewriter {
                         0,
                         null,
                         null)
-                .withLineage(BlockLineage.of(job.inputs()));
+                .withLineage(lineage(job));
+    }
+
+    private static BlockLineage lineage(BlockJob job) {
+        BlockLineage inherited = BlockLineage.of(job.inputs());
+        return job.operation() instanceof BlockJob.Drop(ExpiredTraces expired, _)
+                ? inherited.withRetentionApplied(expired.signature())
+                : inherited;
     }
 
     private static BlockMeta largest(BlockJob job) {

@@ -66,7 +66,7 @@ class ManyBlocksTest {
             Instant end = world.clock.instant();
             received.add(end);
             server.store.publish(
-                    meta(UUID.randomUUID(), new BlockLineage(end, end, 0, 0, 1, List.of()), 1));
+                    meta(UUID.randomUUID(), new BlockLineage(end, end, 0, 0, 1, List.of(), ""), 1));
             pass(server, TRICKLE);
             mergeMetas(server);
 
@@ -141,7 +141,7 @@ class ManyBlocksTest {
         for (int i = 0; i < count; i++) {
             Instant end = world.clock.instant().plusSeconds(i);
             BlockMeta block =
-                    meta(new UUID(7, i), new BlockLineage(end, end, 0, 0, 1, List.of()), 1);
+                    meta(new UUID(7, i), new BlockLineage(end, end, 0, 0, 1, List.of(), ""), 1);
             world.objects.put(
                     BlockStore.key(TENANT, block.blockId(), BlockStore.DATA), new byte[1]);
             server.store.publish(block);

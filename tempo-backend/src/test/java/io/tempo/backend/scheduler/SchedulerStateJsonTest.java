@@ -53,7 +53,8 @@ class SchedulerStateJsonTest {
                                                 RetentionState.Cause.CLOCK,
                                                 "why",
                                                 NOW,
-                                                Duration.ofMillis(1500)))),
+                                                Duration.ofMillis(1500))),
+                                true),
                         List.of(job),
                         List.of(
                                 new Commit(job(2), Metas.meta(id(3), "vParquet5", NOW, 1, 2, 3)),

@@ -1,5 +1,6 @@
 package io.tempo.backend.scheduler.retention;
 
+import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.Lifetime;
@@ -115,7 +116,7 @@ public final class RetentionHolds {
             return Instant.EPOCH;
         }
         RetentionState state = state();
-        if (!describe(policy).equals(state.policy(tenant))) {
+        if (!state.checkedRules() || !describe(policy).equals(state.policy(tenant))) {
             return Instant.EPOCH;
         }
         return Stream.concat(Stream.of(now), state.holds(tenant).stream().map(Hold::trustedUntil))
@@ -176,6 +177,9 @@ public final class RetentionHolds {
             if (!policy.equals(common)) {
                 policies.put(tenant.id().value(), policy);
             }
+            if (clockIsSteady && !before.checkedRules() && before.lastPass() != null) {
+                holdForSkippedTraces(tenant, now).ifPresent(holds::add);
+            }
             Optional<String> change = change(tenant).or(() -> ofAny);
             boolean changed = change.isPresent();
             if (!(changed || gap) || context.settings().bulkDeleteDelay().isZero()) {
@@ -210,11 +214,59 @@ public final class RetentionHolds {
         }
         RetentionState after = before.withHolds(holds);
         // With an unsteady clock the pass is incomplete: the next steady one must see the change.
-        boolean recorded = clockIsSteady && (isDue || gap || !policies.equals(before.policies()));
+        boolean recorded =
+                clockIsSteady
+                        && (isDue
+                                || gap
+                                || !before.checkedRules()
+                                || !policies.equals(before.policies()));
         store(recorded ? after.withPass(now, policies) : after);
         if (recorded) {
             recordedAt = context.clocks().nanos();
         }
+    }
+
+    /**
+     * Up to 0.9, a changed rule skipped the blocks that were rewritten before the change. Their
+     * traces expire after an upgrade although the configuration is the same, so this is delayed
+     * however few they are.
+     */
+    private Optional<Hold> holdForSkippedTraces(RetentionPlan.Tenant tenant, Instant now) {
+        RetentionPolicy policy = tenant.policy().retention();
+        if (tenant.policy().disabled() || policy.traces().isEmpty()) {
+            return Optional.empty();
+        }
+        int blocks = 0;
+        for (BlockMeta block : tenant.live()) {
+            ExpiredTraces expired = policy.of(block, state().since()).expired(now);
+            if (block.compactionLevel() > 0
+                    && expired != null
+                    && !expired.areCoveredBy(block.retentionApplied())) {
+                blocks++;
+            }
+        }
+        if (blocks == 0 && !isIncomplete(tenant.id())) {
+            return Optional.empty();
+        }
+        Duration delay = context.settings().bulkDeleteDelay();
+        String detail =
+                "version 0.9 or earlier may have skipped traces that trace_retention expires";
+        LOG.warn(
+                "{} in {} blocks of tenant {}. The current rules are applied to these blocks after"
+                        + " {} of running time (backend_worker.compaction.bulk_delete_delay)",
+                detail,
+                blocks,
+                tenant.id(),
+                GoDuration.format(delay));
+        return Optional.of(
+                        new Hold(
+                                UUID.randomUUID(),
+                                tenant.id(),
+                                Cause.POLICY,
+                                detail,
+                                Instant.EPOCH,
+                                Duration.ZERO))
+                .filter(_ -> delay.isPositive());
     }
 
     /** Describes how a tenant's policy differs from that of the last pass; empty if it does not. */

@@ -19,12 +19,18 @@ import java.util.UUID;
  * @param policies {@linkplain RetentionHolds#describe descriptions} of the policies of that pass,
  *     by tenant; {@link #OTHER_TENANTS} stands for tenants without an entry
  * @param holds oldest first
+ * @param checkedRules whether that pass has compared the rules of {@code trace_retention} with
+ *     those that blocks were rewritten under. Versions up to 0.9 did not, and drop this field
  */
 public record RetentionState(
-        Instant since, Instant lastPass, Map<String, String> policies, List<Hold> holds) {
+        Instant since,
+        Instant lastPass,
+        Map<String, String> policies,
+        List<Hold> holds,
+        boolean checkedRules) {
 
     public static final String OTHER_TENANTS = "";
-    static final RetentionState NONE = new RetentionState(null, null, Map.of(), List.of());
+    static final RetentionState NONE = new RetentionState(null, null, Map.of(), List.of(), false);
 
     /** The change that made many blocks expire at once. */
     public enum Cause {
@@ -76,14 +82,14 @@ public record RetentionState(
     }
 
     public RetentionState withSince(Instant time) {
-        return new RetentionState(time, lastPass, policies, holds);
+        return new RetentionState(time, lastPass, policies, holds, checkedRules);
     }
 
     public RetentionState withPass(Instant time, Map<String, String> newPolicies) {
-        return new RetentionState(since, time, newPolicies, holds);
+        return new RetentionState(since, time, newPolicies, holds, true);
     }
 
     public RetentionState withHolds(List<Hold> newHolds) {
-        return new RetentionState(since, lastPass, policies, newHolds);
+        return new RetentionState(since, lastPass, policies, newHolds, checkedRules);
     }
 }

@@ -66,6 +66,7 @@ public final class SchedulerStateJson {
         if (retention.lastPass() != null) {
             node.put("lastPass", retention.lastPass().toString());
         }
+        node.put("checkedRules", retention.checkedRules());
         ObjectNode policies = node.putObject("policies");
         new TreeMap<>(retention.policies()).forEach(policies::put);
         ArrayNode holds = node.putArray("holds");
@@ -90,7 +91,8 @@ public final class SchedulerStateJson {
                 optionalTime(document, "retentionSince"),
                 optionalTime(node, "lastPass"),
                 policies,
-                list(node.path("holds"), SchedulerStateJson::hold));
+                list(node.path("holds"), SchedulerStateJson::hold),
+                node.path("checkedRules").asBoolean());
     }
 
     private static RetentionState.Hold hold(JsonNode node) {

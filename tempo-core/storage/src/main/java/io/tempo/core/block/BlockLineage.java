@@ -17,6 +17,7 @@ import java.util.UUID;
  * @param replicationFactor 0 if an input has none: such blocks are where the duplicates of Tempo 2
  *     are looked for. Otherwise 1
  * @param replaces the inputs, and the blocks that these replaced
+ * @param retentionApplied that of the inputs if all have the same, else empty
  */
 public record BlockLineage(
         Instant start,
@@ -24,7 +25,8 @@ public record BlockLineage(
         long latestStartNanos,
         int level,
         int replicationFactor,
-        List<UUID> replaces) {
+        List<UUID> replaces,
+        String retentionApplied) {
 
     public BlockLineage {
         replaces = List.copyOf(replaces);
@@ -51,7 +53,20 @@ public record BlockLineage(
             replaces.addAll(input.replaces());
         }
         int factor = inputs.stream().anyMatch(input -> input.replicationFactor() == 0) ? 0 : 1;
+        List<String> applied = inputs.stream().map(BlockMeta::retentionApplied).distinct().toList();
         return new BlockLineage(
-                start, end, latestStart, level + 1, factor, new ArrayList<>(replaces));
+                start,
+                end,
+                latestStart,
+                level + 1,
+                factor,
+                new ArrayList<>(replaces),
+                applied.size() == 1 ? applied.getFirst() : "");
+    }
+
+    /** The same for a merge that drops the expired traces of all inputs. */
+    public BlockLineage withRetentionApplied(String rules) {
+        return new BlockLineage(
+                start, end, latestStartNanos, level, replicationFactor, replaces, rules);
     }
 }

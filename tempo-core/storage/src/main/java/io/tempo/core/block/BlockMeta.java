@@ -33,6 +33,8 @@ import java.util.UUID;
  *     endTime}, as with a clock that is ahead; else 0, as in all blocks of Tempo and up to 0.6
  * @param hashRange of its trace IDs, as its writer measured it; {@link HashRange#ALL} in blocks of
  *     Tempo and up to 0.8. Queries rely on it, redactions never do
+ * @param retentionApplied names the rules of {@code trace_retention} whose traces were dropped from
+ *     it; empty if none were, or if that is not known
  */
 public record BlockMeta(
         String format,
@@ -51,7 +53,8 @@ public record BlockMeta(
         List<UUID> replaces,
         List<Integer> bloomChecksums,
         long latestStartNanos,
-        HashRange hashRange) {
+        HashRange hashRange,
+        String retentionApplied) {
 
     /** The time that stands for "none": the first of January of the year 1. */
     public static final Instant ZERO_TIME = Instant.parse("0001-01-01T00:00:00Z");
@@ -70,6 +73,47 @@ public record BlockMeta(
         dedicatedColumns = COLUMNS.intern(List.copyOf(dedicatedColumns));
         replaces = PackedIds.pack(replaces);
         bloomChecksums = List.copyOf(bloomChecksums);
+        retentionApplied = NAMES.intern(retentionApplied);
+    }
+
+    /** A block without the facts that only a rewrite records. */
+    public BlockMeta(
+            String format,
+            UUID blockId,
+            String tenantId,
+            Instant startTime,
+            Instant endTime,
+            long totalObjects,
+            long size,
+            int compactionLevel,
+            int totalRecords,
+            int bloomShards,
+            int footerSize,
+            List<DedicatedColumn> dedicatedColumns,
+            int replicationFactor,
+            List<UUID> replaces,
+            List<Integer> bloomChecksums,
+            long latestStartNanos,
+            HashRange hashRange) {
+        this(
+                format,
+                blockId,
+                tenantId,
+                startTime,
+                endTime,
+                totalObjects,
+                size,
+                compactionLevel,
+                totalRecords,
+                bloomShards,
+                footerSize,
+                dedicatedColumns,
+                replicationFactor,
+                replaces,
+                bloomChecksums,
+                latestStartNanos,
+                hashRange,
+                "");
     }
 
     /** A block that takes the place of no others. */
@@ -189,6 +233,7 @@ public record BlockMeta(
                 blocks,
                 checksums,
                 latestStartNanos,
-                range);
+                range,
+                retentionApplied);
     }
 }

@@ -67,6 +67,9 @@ public final class BlockMetaJson {
         if (!meta.hashRange().equals(HashRange.ALL)) {
             node.put("hashRange", meta.hashRange().toText());
         }
+        if (!meta.retentionApplied().isEmpty()) {
+            node.put("retentionApplied", meta.retentionApplied());
+        }
         if (!meta.replaces().isEmpty()) {
             ArrayNode replaces = node.putArray("replaces");
             meta.replaces().forEach(id -> replaces.add(id.toString()));
@@ -124,7 +127,8 @@ public final class BlockMetaJson {
                 replaces(node.path("replaces")),
                 node.path("bloomChecksums").valueStream().map(JsonNode::asInt).toList(),
                 number(node, "latestStartNanos", Long.MAX_VALUE),
-                HashRange.ofText(node.path("hashRange").asText()));
+                HashRange.ofText(node.path("hashRange").asText()),
+                node.path("retentionApplied").asText(""));
     }
 
     private static String format(JsonNode node) {

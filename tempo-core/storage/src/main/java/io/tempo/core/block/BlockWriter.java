@@ -242,7 +242,8 @@ public final class BlockWriter implements AutoCloseable {
                 lineage == null ? List.of() : lineage.replaces(),
                 bloomChecksums,
                 lineage != null ? lineage.latestStartNanos() : startsAfterEnd ? latestStart : 0,
-                written.hashRange(spec.tenantId()));
+                written.hashRange(spec.tenantId()),
+                lineage == null ? "" : lineage.retentionApplied());
     }
 
     private Instant within(long unixNanos) {

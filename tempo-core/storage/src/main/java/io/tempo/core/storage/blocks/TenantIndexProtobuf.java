@@ -91,6 +91,9 @@ final class TenantIndexProtobuf {
         if (!meta.hashRange().equals(HashRange.ALL)) {
             message.setHashRange(meta.hashRange().toText());
         }
+        if (!meta.retentionApplied().isEmpty()) {
+            message.setRetentionApplied(meta.retentionApplied());
+        }
         if (!meta.replaces().isEmpty()) {
             message.setReplaces(bytes(meta.replaces()));
         }
@@ -218,7 +221,8 @@ final class TenantIndexProtobuf {
                 ids(meta.getReplaces()),
                 meta.getBloomChecksumsList(),
                 meta.getLatestStartNanos(),
-                HashRange.ofText(meta.getHashRange()));
+                HashRange.ofText(meta.getHashRange()),
+                meta.getRetentionApplied());
     }
 
     private static void checkMeta(UUID blockId, String format, long... numbers)

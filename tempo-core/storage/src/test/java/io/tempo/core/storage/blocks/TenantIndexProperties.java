@@ -179,7 +179,8 @@ class TenantIndexProperties {
                         : List.of(new UUID(random.nextLong(), 1), new UUID(2, random.nextLong())),
                 List.of(random.nextInt()),
                 random.nextBoolean() ? 0 : random.nextLong(Long.MAX_VALUE),
-                random.nextBoolean() ? HashRange.ALL : HashRange.part(random.nextLong(), 6, random.nextInt(64)));
+                random.nextBoolean() ? HashRange.ALL : HashRange.part(random.nextLong(), 6, random.nextInt(64)),
+                random.nextBoolean() ? "" : "%016x:01".formatted(random.nextLong()));
     }
 
     private static Instant time(Random random) {

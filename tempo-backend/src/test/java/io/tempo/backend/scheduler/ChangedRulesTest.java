@@ -1,0 +1,198 @@
+package io.tempo.backend.scheduler;
+
+import static io.tempo.backend.scheduler.Simulation.TENANT;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.scheduler.state.RetentionPolicy;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockMetaJson;
+import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.json.Json;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.storage.blocks.BlockStore;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+
+/** A change of {@code trace_retention} also applies to blocks that were rewritten before it. */
+class ChangedRulesTest {
+    private final Simulation world = new Simulation();
+    private Simulation.Server server = world.new Server("a");
+
+    @BeforeEach
+    void start() {
+        server.turn();
+    }
+
+    @Test
+    void anAddedRuleAppliesToRewrittenBlocks() throws IOException {
+        world.block(1, 11, 21);
+        use(rule(1, 24));
+        pass(72);
+        assertThat(world.spans()).containsExactly(11L, 21L);
+
+        use(rule(1, 24), rule(11, 24));
+        assertThat(world.spans()).as("during the deletion delay").containsExactly(11L, 21L);
+        restart();
+        pass(25);
+
+        assertThat(world.spans()).containsExactly(21L);
+    }
+
+    @Test
+    void aFirstRuleAppliesToBlocksThatWereMergedLate() throws IOException {
+        world.block(1, 11);
+        world.block(21);
+        pass(72);
+        assertThat(world.live()).hasSize(1);
+
+        use(rule(1, 24));
+        pass(25);
+
+        assertThat(world.spans()).containsExactly(11L, 21L);
+    }
+
+    @Test
+    void anEditedRuleAppliesToBlocksInWhichNothingWasFound() throws IOException {
+        world.block(11, 21);
+        use(rule(1, 24));
+        pass(72);
+
+        use(rule(11, 24));
+        pass(25);
+
+        assertThat(world.spans()).containsExactly(21L);
+    }
+
+    @Test
+    void aShorterRetentionAppliesToRewrittenBlocks() throws IOException {
+        world.block(1, 11, 21);
+        use(rule(1, 24), rule(11, 1000));
+        pass(72);
+
+        use(rule(1, 24), rule(11, 12));
+        pass(25);
+
+        assertThat(world.spans()).containsExactly(21L);
+    }
+
+    @Test
+    void removingARuleThatKeptTracesLetsThemExpire() throws IOException {
+        TraceRetention both = new TraceRetention("{ span:id =~ `0*(1|b)` }", Duration.ofDays(1));
+        world.block(1, 11, 21);
+        use(rule(11, 1000), both);
+        pass(72);
+        assertThat(world.spans()).containsExactly(11L, 21L);
+
+        use(both);
+        pass(25);
+
+        assertThat(world.spans()).containsExactly(21L);
+    }
+
+    @Test
+    void aRewrittenBlockIsNotExaminedAgainUnderTheSameRules() throws IOException {
+        world.block(1, 11, 21, 31);
+        use(rule(1, 24), rule(21, 48));
+        pass(72);
+        TraceSelector trace = new TraceSelector(List.of(new TraceId(0, 4)), null, null, null);
+        server.scheduler.redactions().submit(TENANT, trace, false, "test");
+        for (int step = 0; step < 4; step++) {
+            pass(1);
+        }
+        assertThat(world.spans()).containsExactly(11L);
+
+        use(rule(1, 12), rule(21, 1000));
+        restart();
+
+        assertThat(pass(1) + pass(25)).isZero();
+    }
+
+    @Test
+    void tracesThatAnEarlierVersionSkippedExpireAfterTheDeletionDelay() throws IOException {
+        // Far less than the share of bytes from which a changed policy is delayed.
+        for (int i = 0; i < 12; i++) {
+            world.block(world.clock.instant().minus(Duration.ofHours(i)), 11);
+        }
+        use(rule(1, 24));
+        rewrittenByVersion09(world.block(world.clock.instant().minus(Duration.ofDays(3)), 1, 21));
+        upgrade();
+
+        pass(1);
+        restart();
+        pass(22);
+        assertThat(world.spans()).contains(1L);
+        String status = server.scheduler.status();
+
+        pass(3);
+        assertThat(world.spans()).doesNotContain(1L).contains(21L);
+        assertThat(status).contains("version 0.9");
+    }
+
+    @Test
+    void anUpgradeDelaysNothingIfNoTraceCanHaveBeenSkipped() throws IOException {
+        rewrittenByVersion09(world.block(1, 21));
+        use(rule(1, 6));
+        upgrade();
+
+        pass(1);
+        pass(5);
+
+        assertThat(world.spans()).containsExactly(21L);
+    }
+
+    /** Moves a block to an id that says, as those of 0.9 did, that nothing in it has expired. */
+    private void rewrittenByVersion09(BlockMeta block) throws IOException {
+        UUID id = new UUID(0x8000, Long.MIN_VALUE | world.clock.millis());
+        for (var object : world.takeAway(block.blockId()).entrySet()) {
+            String key = object.getKey().replace(block.blockId().toString(), id.toString());
+            world.objects.put(key, object.getValue());
+        }
+        ObjectNode meta = BlockMetaJson.toJsonNode(block);
+        meta.put("blockID", id.toString()).put("compactionLevel", 1);
+        world.store().publish(BlockMetaJson.fromJsonNode(meta, BlockStore.META));
+    }
+
+    /** Restarts with only those fields of the state that 0.9 wrote. */
+    private void upgrade() throws IOException {
+        server.scheduler.close();
+        var state = Json.MAPPER.readTree(world.objects.get(BackendScheduler.STATE));
+        ((ObjectNode) state.findValue("retention")).retain("lastPass", "policies", "holds");
+        world.objects.put(BackendScheduler.STATE, Json.MAPPER.writeValueAsBytes(state));
+        server = world.new Server("a");
+    }
+
+    private void restart() {
+        server.scheduler.close();
+        server = world.new Server("a");
+        server.turn();
+    }
+
+    private static TraceRetention rule(long span, int hours) {
+        return new TraceRetention("{ span:id = `%016x` }".formatted(span), Duration.ofHours(hours));
+    }
+
+    private void use(TraceRetention... rules) throws IOException {
+        RetentionPolicy policy =
+                new RetentionPolicy(Duration.ZERO, "key", List.of(rules), 0, false);
+        world.policies.put(TENANT, Simulation.keep(policy));
+        pass(1);
+    }
+
+    /** Advances the time, and returns the number of jobs that were due. */
+    private int pass(int hours) throws IOException {
+        world.pass(Duration.ofHours(hours));
+        server.poller.poll();
+        server.turn();
+        return server.workAll();
+    }
+}
