@@ -47,7 +47,7 @@ public record BlockJob(
         }
     }
 
-    /** Rewrites the only input without the traces of which other blocks have every span. */
+    /** Rewrites the only input without the spans that other blocks have too. */
     public record DropDuplicates(List<BlockMeta> originals) implements Operation {}
 
     /** Makes the index of each input. */

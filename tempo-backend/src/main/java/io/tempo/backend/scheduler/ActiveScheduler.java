@@ -161,7 +161,8 @@ final class ActiveScheduler {
         boolean confirmed = false;
         try {
             if (running.redaction() != null
-                    || areReplaceable(job.tenant(), job.inputs(), job.kind())) {
+                    || (areReplaceable(job.tenant(), job.inputs(), job.kind())
+                            && areOriginalsLive(job))) {
                 ledger.flushIfCheap();
                 confirmed = true;
                 context.metrics().created(running);
@@ -191,10 +192,12 @@ final class ActiveScheduler {
                     merge != null;
                     merge = merges.next(ledger.state())) {
                 long bytes = context.sizes().of(merge.inputs());
-                if (disk.hasRoomFor(bytes + bytesOfRunningMerges())
-                        && knowsAllParts(merge)
-                        && areIdle(merge.inputs())) {
-                    BlockJob job = begin(merge, worker);
+                Optional<BlockJob.Operation> operation =
+                        disk.hasRoomFor(bytes + bytesOfRunningMerges()) && areIdle(merge.inputs())
+                                ? merges.operation(merge, ledger.state().busy())
+                                : Optional.empty();
+                if (operation.isPresent()) {
+                    BlockJob job = begin(merge, operation.get(), worker);
                     assigned.put(job.id(), new Assigned(merge, bytes));
                     return Optional.of(job);
                 }
@@ -242,7 +245,8 @@ final class ActiveScheduler {
         return context.blocks().blocks(tenant).asInputs(blocks, context.clocks().now());
     }
 
-    private BlockJob begin(MergeQueue.Merge merge, String worker) throws IOException {
+    private BlockJob begin(MergeQueue.Merge merge, BlockJob.Operation operation, String worker)
+            throws IOException {
         return begin(
                 new BlockJob(
                         UUID.randomUUID(),
@@ -250,7 +254,7 @@ final class ActiveScheduler {
                         merge.tenant(),
                         inputs(merge.tenant(), merge.inputs()),
                         UUID.randomUUID(),
-                        merge.operation(context.blocks().blocks(merge.tenant()).live())),
+                        operation),
                 worker,
                 null);
     }
@@ -260,12 +264,6 @@ final class ActiveScheduler {
         ledger.changeNowStoreLater(state -> state.with(running));
         heartbeatNanos.put(job.id(), context.clocks().nanos());
         return job;
-    }
-
-    /** A block that the list lacks may have the span for which a trace is kept. */
-    private boolean knowsAllParts(MergeQueue.Merge merge) {
-        return merge.expired() == null
-                || context.blocks().known(merge.tenant()).missing().isEmpty();
     }
 
     private boolean areIdle(List<BlockMeta> blocks) {
@@ -281,6 +279,19 @@ final class ActiveScheduler {
             if (!exists(tenant, id, kind)
                     || (block.compactionLevel() == 0 && isFlagged(tenant, id))) {
                 return false;
+            }
+        }
+        return true;
+    }
+
+    /** The spans of an original that was replaced may now be only in the job's input. */
+    private boolean areOriginalsLive(BlockJob job) throws IOException {
+        if (job.operation() instanceof BlockJob.DropDuplicates(List<BlockMeta> originals)) {
+            for (BlockMeta original : originals) {
+                if (!exists(job.tenant(), original.blockId(), job.kind())) {
+                    merges.changed();
+                    return false;
+                }
             }
         }
         return true;
@@ -382,6 +393,9 @@ final class ActiveScheduler {
         if (job.redaction() == null) {
             ledger.changeNowStoreLater(state -> state.committing(commit));
             redactions.replaced(job.inputs(), job.output());
+            if (assigned.containsKey(job.id()) && assigned.get(job.id()).merge.dropsDuplicates()) {
+                merges.deduplication().rewritten(block, job.worker());
+            }
             if (job.kind() == JobKind.RETENTION) {
                 LOG.info(
                         "trace_retention rewrote block {} of tenant {}: {}",

@@ -13,6 +13,7 @@ import io.tempo.backend.scheduler.state.SchedulerState;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
@@ -26,6 +27,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -62,40 +64,31 @@ final class MergeQueue {
     private volatile boolean changed;
 
     private final PartlyExpired partlyExpired = new PartlyExpired();
+    private final Deduplication deduplication;
 
     /**
      * Blocks of a tenant to be merged, or one that is to be rewritten.
      *
      * @param expired traces to drop; null if all stay
-     * @param originals if there are any, the only input loses the traces that these have too
+     * @param dropsDuplicates whether the only input loses the spans that its originals have too
      */
     record Merge(
             TenantId tenant,
             List<BlockMeta> inputs,
             ExpiredTraces expired,
-            List<BlockMeta> originals) {
+            boolean dropsDuplicates) {
 
         Merge(TenantId tenant, List<BlockMeta> inputs, ExpiredTraces expired) {
-            this(tenant, inputs, expired, List.of());
+            this(tenant, inputs, expired, false);
         }
 
-        /** A merge that drops no expired traces. */
-        static Merge of(TenantId tenant, List<BlockMeta> inputs, List<BlockMeta> originals) {
-            return new Merge(tenant, inputs, null, originals);
+        /** A merge that drops nothing. */
+        static Merge of(TenantId tenant, List<BlockMeta> inputs) {
+            return new Merge(tenant, inputs, null);
         }
 
         JobKind kind() {
             return inputs.size() == 1 && expired != null ? JobKind.RETENTION : JobKind.COMPACTION;
-        }
-
-        /** The operation, given the tenant's live blocks. */
-        BlockJob.Operation operation(List<BlockMeta> live) {
-            if (!originals.isEmpty()) {
-                return new BlockJob.DropDuplicates(originals);
-            }
-            return expired == null
-                    ? new BlockJob.Merge()
-                    : new BlockJob.Drop(expired, BlockJob.others(inputs, live));
         }
     }
 
@@ -115,6 +108,28 @@ final class MergeQueue {
     MergeQueue(SchedulerContext context, RetentionHolds holds) {
         this.context = context;
         this.holds = holds;
+        this.deduplication = new Deduplication(context);
+    }
+
+    Deduplication deduplication() {
+        return deduplication;
+    }
+
+    /** The operation of a merge that begins now; empty if it cannot. */
+    Optional<BlockJob.Operation> operation(Merge merge, Set<UUID> busy) {
+        if (merge.dropsDuplicates) {
+            return deduplication.operation(merge.tenant, merge.inputs.getFirst(), busy);
+        }
+        if (merge.expired == null) {
+            return Optional.of(new BlockJob.Merge());
+        }
+        KnownBlocks known = context.blocks().known(merge.tenant);
+        if (!known.missing().isEmpty()) {
+            // A block that the list lacks may have the span for which a trace is kept.
+            return Optional.empty();
+        }
+        List<BlockMeta> others = BlockJob.others(merge.inputs, known.blocks().live());
+        return Optional.of(new BlockJob.Drop(merge.expired, others));
     }
 
     PartlyExpired partlyExpired() {
@@ -183,15 +198,18 @@ final class MergeQueue {
     }
 
     /**
-     * Leaves the merges of merged blocks to the next plan, which has them after those of new
-     * blocks. Each takes minutes, in which new blocks would pile up where people query most.
+     * Leaves the merges of merged blocks and the removal of duplicates to the next plan, which has
+     * them after those of new blocks. Each takes minutes, in which new blocks would pile up where
+     * people query most.
      */
     private void postponeLaterTiers(TenantId tenant) {
         for (Iterator<Merge> merges = waiting.iterator(); merges.hasNext(); ) {
             Merge merge = merges.next();
             if (merge.tenant.equals(tenant)
                     && merge.expired == null
-                    && merge.inputs.stream().allMatch(input -> input.compactionLevel() > 0)) {
+                    && (merge.dropsDuplicates
+                            || merge.inputs.stream()
+                                    .allMatch(input -> input.compactionLevel() > 0))) {
                 merges.remove();
                 context.metrics().pending(tenant, merge.kind(), -1);
             }
@@ -261,7 +279,6 @@ final class MergeQueue {
             return new Offer(tenant, merges, live.size());
         }
         Instant asOf = holds.trustedTime(tenant, policy);
-        merges.addAll(mergesOfDuplicates(tenant, free, excluded));
         Set<BlockMeta> merged = new HashSet<>();
         List<BlockMeta> mergeable = mergeable(tenant, free);
         Predicate<List<BlockMeta>> isPremature =
@@ -285,7 +302,12 @@ final class MergeQueue {
             } else if (!merged.contains(block)
                     && DedicatedColumns.hasRepeatedName(block.dedicatedColumns())) {
                 // Tempo misreads such a block; the rewritten one has one column for each name.
-                merges.add(Merge.of(tenant, List.of(block), List.of()));
+                merges.add(Merge.of(tenant, List.of(block)));
+            }
+        }
+        for (BlockMeta block : deduplication.blocks(tenant)) {
+            if (!excluded.contains(block.blockId())) {
+                merges.add(new Merge(tenant, List.of(block), null, true));
             }
         }
         return new Offer(tenant, merges, live.size());
@@ -302,7 +324,7 @@ final class MergeQueue {
             List<BlockMeta> inputs = List.of(both.first(), both.second());
             if (free.containsAll(inputs)
                     && inputs.stream().map(BlockMeta::blockId).noneMatch(keptApart::contains)) {
-                merges.add(Merge.of(tenant, inputs, List.of()));
+                merges.add(Merge.of(tenant, inputs));
                 free.removeAll(inputs);
             }
         }
@@ -310,39 +332,11 @@ final class MergeQueue {
         return merges;
     }
 
-    /**
-     * Removes the spans that Tempo 2 stored twice. A block first loses the traces that its
-     * originals have too, which leaves these unchanged. If duplicates remain in its other traces,
-     * it is then merged with them. Takes the inputs out of {@code free}.
-     */
-    private List<Merge> mergesOfDuplicates(
-            TenantId tenant, List<BlockMeta> free, Set<UUID> excluded) {
-        List<Merge> merges = new ArrayList<>();
-        Set<UUID> taken = new HashSet<>(excluded);
-        for (PossibleDuplicate candidate : context.blocks().blocks(tenant).possibleDuplicates()) {
-            BlockMeta block = candidate.block();
-            Merge merge =
-                    !block.replaces().isEmpty()
-                            ? Merge.of(tenant, candidate.blocks(), List.of())
-                            : Merge.of(tenant, List.of(block), candidate.originals());
-            List<UUID> ids = merge.inputs.stream().map(BlockMeta::blockId).toList();
-            if (block.version().isWritable()
-                    && (ids.size() == 1
-                            || candidate.size() <= context.settings().limits().maxBytes())
-                    && ids.stream().noneMatch(id -> taken.contains(id) || keptApart.contains(id))) {
-                merges.add(merge);
-                taken.addAll(ids);
-            }
-        }
-        free.removeIf(block -> taken.contains(block.blockId()));
-        return merges;
-    }
-
-    /** After an ordinary merge, a possible duplicate would no longer be recognized as one. */
+    /** Blocks that may share spans of Tempo 2 are merged only after these are removed. */
     private List<BlockMeta> mergeable(TenantId tenant, List<BlockMeta> blocks) {
         Set<UUID> apart = new HashSet<>(keptApart);
         for (PossibleDuplicate candidate : context.blocks().blocks(tenant).possibleDuplicates()) {
-            apart.add(candidate.block().blockId());
+            candidate.blocks().forEach(block -> apart.add(block.blockId()));
         }
         return blocks.stream().filter(block -> !apart.contains(block.blockId())).toList();
     }

@@ -12,18 +12,20 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSource;
 import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.SpooledSource;
 import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.block.merge.DamagedInputException;
 import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.block.merge.OversizedTrace;
+import io.tempo.core.block.merge.SpanFilter;
 import io.tempo.core.config.BlockConfig;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.split.DuplicateTraces;
+import io.tempo.core.split.DuplicateSpans;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.PossibleDuplicate;
 
@@ -32,6 +34,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -60,7 +63,8 @@ public final class BlockRewriter {
     /**
      * Creates a rewriter.
      *
-     * @param config how blocks are written; they keep the version of their inputs
+     * @param config how blocks are written; they keep the version of their inputs, except that
+     *     vParquet3 becomes vParquet4
      * @param dedicatedColumns of each tenant, not cached; empty if they are chosen automatically
      */
     public BlockRewriter(
@@ -190,44 +194,32 @@ public final class BlockRewriter {
                                     Math.ceilDiv(trace.bytes(), 1 << 20),
                                     OversizedTrace.MAX_BYTES >> 20));
         }
-        boolean isUnchecked = inputs.size() == 1 && largest(job).bloomChecksums().isEmpty();
-        return write(job, inputs, filter, memory, isUnchecked);
-    }
-
-    /**
-     * Writes the new block.
-     *
-     * @param mayHaveDuplicates whether it must remain a {@link PossibleDuplicate} if its input was
-     */
-    private BlockJobResult write(
-            BlockJob job,
-            List<BlockReader> inputs,
-            DropFilter filter,
-            JobMemory memory,
-            boolean mayHaveDuplicates)
-            throws IOException {
         BlockMerger.Merged merged =
                 new BlockMerger(spec(job), filter, store::create, memory::set).merge(inputs);
         metrics.rewritten(job, merged);
-        BlockMeta meta = merged.meta();
-        return new BlockJobResult.Rewritten(
-                meta != null && mayHaveDuplicates ? meta.withoutBloomChecksums() : meta);
+        return new BlockJobResult.Rewritten(merged.meta());
     }
 
     private BlockJobResult dropDuplicates(
             BlockJob job, List<BlockReader> inputs, List<BlockMeta> originals, JobMemory memory)
             throws IOException {
         PossibleDuplicate candidate = new PossibleDuplicate(job.inputs().getFirst(), originals);
-        DuplicateTraces duplicates = DuplicateTraces.find(store, candidate, ASSEMBLED_BYTES);
-        DropFilter filter =
+        DuplicateSpans duplicates = DuplicateSpans.of(store, candidate, ASSEMBLED_BYTES);
+        SpanFilter filter =
                 table -> {
-                    BitSet dropped = new BitSet();
-                    for (int trace = 0; trace < table.traceCount(); trace++) {
-                        dropped.set(trace, duplicates.traces().contains(table.traceId(trace)));
+                    try {
+                        return duplicates.in(table);
+                    } catch (IOException e) {
+                        // The merger would report an unreadable original as damage of its input.
+                        throw new UncheckedIOException(e);
                     }
-                    return dropped;
                 };
-        return write(job, inputs, filter, memory, duplicates.hasOthers());
+        try {
+            return merge(job, inputs, filter, memory);
+        } catch (UncheckedIOException e) {
+            throw new IOException(
+                    "looking for duplicates failed: " + e.getCause().getMessage(), e.getCause());
+        }
     }
 
     private BlockJobResult drop(
@@ -306,7 +298,7 @@ public final class BlockRewriter {
         return new BlockSpec(
                         job.output(),
                         job.tenant().value(),
-                        first.version(),
+                        first.version().isWritable() ? first.version() : BlockVersion.VPARQUET4,
                         // With the same columns most of a block can be copied.
                         configured.isEmpty()
                                         || (job.operation() instanceof BlockJob.Drop
@@ -324,8 +316,11 @@ public final class BlockRewriter {
 
     private static BlockLineage lineage(BlockJob job) {
         BlockLineage inherited = BlockLineage.of(job.inputs());
-        return job.operation() instanceof BlockJob.Drop(ExpiredTraces expired, _)
-                ? inherited.withRetentionApplied(expired.signature())
+        if (job.operation() instanceof BlockJob.Drop(ExpiredTraces expired, _)) {
+            return inherited.withRetentionApplied(expired.signature());
+        }
+        return job.operation() instanceof BlockJob.DropDuplicates
+                ? inherited.asDeduplicated()
                 : inherited;
     }
 

@@ -11,6 +11,7 @@ import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.backend.scheduler.state.SchedulerSettings;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockOrigin;
 import io.tempo.core.config.Limits.TraceRetention;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -66,7 +67,11 @@ class ManyBlocksTest {
             Instant end = world.clock.instant();
             received.add(end);
             server.store.publish(
-                    meta(UUID.randomUUID(), new BlockLineage(end, end, 0, 0, 1, List.of(), ""), 1));
+                    meta(
+                            UUID.randomUUID(),
+                            new BlockLineage(
+                                    end, end, 0, 0, 1, List.of(), "", BlockOrigin.RECEIVED),
+                            1));
             pass(server, TRICKLE);
             mergeMetas(server);
 
@@ -141,7 +146,11 @@ class ManyBlocksTest {
         for (int i = 0; i < count; i++) {
             Instant end = world.clock.instant().plusSeconds(i);
             BlockMeta block =
-                    meta(new UUID(7, i), new BlockLineage(end, end, 0, 0, 1, List.of(), ""), 1);
+                    meta(
+                            new UUID(7, i),
+                            new BlockLineage(
+                                    end, end, 0, 0, 1, List.of(), "", BlockOrigin.RECEIVED),
+                            1);
             world.objects.put(
                     BlockStore.key(TENANT, block.blockId(), BlockStore.DATA), new byte[1]);
             server.store.publish(block);

@@ -96,6 +96,12 @@ public final class DiagnosisQueries {
         return sources;
     }
 
+    /** Whether Tempo 2 may have stored spans of a time range, in unix nanoseconds, twice. */
+    public boolean mayHaveDuplicates(Bounds times) {
+        return session.sources().stream()
+                .anyMatch(all -> all.onlyDuplicates(times.min(), times.max()).blocks().size() > 1);
+    }
+
     /** The joins that the requests of a UI page share. */
     public SharedJoins joins() {
         return joins;

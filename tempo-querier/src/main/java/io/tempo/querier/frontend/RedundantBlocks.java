@@ -5,9 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 
 import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.block.BlockReader;
-import io.tempo.core.split.DuplicateTraces;
-import io.tempo.core.split.TraceBatches;
+import io.tempo.core.split.DuplicateSpans;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.storage.blocks.TenantBlocks;
@@ -24,7 +22,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.IntStream;
 
 /**
  * Finds the {@linkplain PossibleDuplicate blocks of Tempo 2} whose spans are all in other blocks,
@@ -94,10 +91,7 @@ final class RedundantBlocks {
     private boolean compare(PossibleDuplicate candidate) throws InterruptedException {
         BlockMeta block = candidate.block();
         try {
-            int duplicates =
-                    DuplicateTraces.find(store, candidate, TraceBatches.MAX_BYTES).traces().size();
-            BlockReader reader = store.open(block);
-            return duplicates == IntStream.range(0, reader.rowGroupCount()).map(reader::rows).sum();
+            return DuplicateSpans.areAll(store, candidate);
         } catch (IOException e) {
             if (e.getClass() == InterruptedIOException.class || Thread.interrupted()) {
                 throw new InterruptedException(e.getMessage());

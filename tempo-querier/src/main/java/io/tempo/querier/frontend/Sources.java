@@ -148,7 +148,7 @@ public record Sources(
         Set<BlockMeta> read = candidates.isEmpty() ? Set.of() : new HashSet<>(blocks);
         for (PossibleDuplicate candidate : candidates) {
             if (candidate.block().overlaps(fromNanos, toNanos) && read.contains(candidate.block())) {
-                found.addAll(candidate.blocks());
+                candidate.blocks().stream().filter(read::contains).forEach(found::add);
             }
         }
         return only(List.of(), List.of(), List.copyOf(found));

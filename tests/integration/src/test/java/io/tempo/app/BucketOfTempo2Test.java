@@ -66,6 +66,21 @@ class BucketOfTempo2Test {
         }
     }
 
+    @Test
+    void spansOfSeveralIngestersCountOnce() throws Exception {
+        write(0, 1, 30, true);
+        write(0, 11, 40, true);
+        write(0, 21, 50, true);
+        write(1, 1, 50, false);
+
+        try (TestTempo tempo = TestTempo.start(folder, NO_COMPACTION)) {
+            assertThat(tempo.client().count("{}")).isEqualTo(100);
+            assertThat(tempo.client().count("{ status = error }")).isEqualTo(5);
+            JsonNode requests = tempo.client().json("/api/requests?since=1h");
+            assertThat(requests.get("warnings").toString()).contains("Tempo 2");
+        }
+    }
+
     /** Stores a block with a range of traces. Every tenth trace fails. */
     private void write(int replicationFactor, int first, int last, boolean withChildren)
             throws IOException {

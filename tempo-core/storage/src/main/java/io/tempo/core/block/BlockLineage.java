@@ -2,6 +2,7 @@ package io.tempo.core.block;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +19,7 @@ import java.util.UUID;
  *     are looked for. Otherwise 1
  * @param replaces the inputs, and the blocks that these replaced
  * @param retentionApplied that of the inputs if all have the same, else empty
+ * @param origin the least certain of the inputs' origins
  */
 public record BlockLineage(
         Instant start,
@@ -26,7 +28,8 @@ public record BlockLineage(
         int level,
         int replicationFactor,
         List<UUID> replaces,
-        String retentionApplied) {
+        String retentionApplied,
+        BlockOrigin origin) {
 
     public BlockLineage {
         replaces = List.copyOf(replaces);
@@ -61,12 +64,26 @@ public record BlockLineage(
                 level + 1,
                 factor,
                 new ArrayList<>(replaces),
-                applied.size() == 1 ? applied.getFirst() : "");
+                applied.size() == 1 ? applied.getFirst() : "",
+                Collections.max(inputs.stream().map(BlockOrigin::of).toList()));
     }
 
     /** The same for a merge that drops the expired traces of all inputs. */
     public BlockLineage withRetentionApplied(String rules) {
         return new BlockLineage(
-                start, end, latestStartNanos, level, replicationFactor, replaces, rules);
+                start, end, latestStartNanos, level, replicationFactor, replaces, rules, origin);
+    }
+
+    /** The same for a rewrite that drops all spans which deduplicated blocks have. */
+    public BlockLineage asDeduplicated() {
+        return new BlockLineage(
+                start,
+                end,
+                latestStartNanos,
+                level,
+                replicationFactor,
+                replaces,
+                retentionApplied,
+                BlockOrigin.DEDUPLICATED);
     }
 }

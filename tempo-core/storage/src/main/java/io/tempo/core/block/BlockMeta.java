@@ -35,6 +35,7 @@ import java.util.UUID;
  *     Tempo and up to 0.8. Queries rely on it, redactions never do
  * @param retentionApplied names the rules of {@code trace_retention} whose traces were dropped from
  *     it; empty if none were, or if that is not known
+ * @param recordedOrigin as a rewrite has recorded it; see {@link BlockOrigin#of}
  */
 public record BlockMeta(
         String format,
@@ -54,7 +55,8 @@ public record BlockMeta(
         List<Integer> bloomChecksums,
         long latestStartNanos,
         HashRange hashRange,
-        String retentionApplied) {
+        String retentionApplied,
+        BlockOrigin recordedOrigin) {
 
     /** The time that stands for "none": the first of January of the year 1. */
     public static final Instant ZERO_TIME = Instant.parse("0001-01-01T00:00:00Z");
@@ -113,7 +115,8 @@ public record BlockMeta(
                 bloomChecksums,
                 latestStartNanos,
                 hashRange,
-                "");
+                "",
+                BlockOrigin.UNKNOWN);
     }
 
     /** A block that takes the place of no others. */
@@ -202,20 +205,15 @@ public record BlockMeta(
 
     /** The same with another list of the blocks that it replaces. */
     public BlockMeta withReplaces(List<UUID> blocks) {
-        return with(blocks, bloomChecksums, hashRange);
-    }
-
-    /** The same without bloom checksums, like a block of Tempo. */
-    public BlockMeta withoutBloomChecksums() {
-        return with(replaces, List.of(), hashRange);
+        return with(blocks, hashRange);
     }
 
     /** The same with another hash range. */
     public BlockMeta withHashRange(HashRange range) {
-        return with(replaces, bloomChecksums, range);
+        return with(replaces, range);
     }
 
-    private BlockMeta with(List<UUID> blocks, List<Integer> checksums, HashRange range) {
+    private BlockMeta with(List<UUID> blocks, HashRange range) {
         return new BlockMeta(
                 format,
                 blockId,
@@ -231,9 +229,10 @@ public record BlockMeta(
                 dedicatedColumns,
                 replicationFactor,
                 blocks,
-                checksums,
+                bloomChecksums,
                 latestStartNanos,
                 range,
-                retentionApplied);
+                retentionApplied,
+                recordedOrigin);
     }
 }

@@ -70,6 +70,9 @@ public final class BlockMetaJson {
         if (!meta.retentionApplied().isEmpty()) {
             node.put("retentionApplied", meta.retentionApplied());
         }
+        if (meta.recordedOrigin() != BlockOrigin.UNKNOWN) {
+            node.put("origin", meta.recordedOrigin().text());
+        }
         if (!meta.replaces().isEmpty()) {
             ArrayNode replaces = node.putArray("replaces");
             meta.replaces().forEach(id -> replaces.add(id.toString()));
@@ -128,7 +131,8 @@ public final class BlockMetaJson {
                 node.path("bloomChecksums").valueStream().map(JsonNode::asInt).toList(),
                 number(node, "latestStartNanos", Long.MAX_VALUE),
                 HashRange.ofText(node.path("hashRange").asText()),
-                node.path("retentionApplied").asText(""));
+                node.path("retentionApplied").asText(""),
+                BlockOrigin.ofText(node.path("origin").asText()));
     }
 
     private static String format(JsonNode node) {

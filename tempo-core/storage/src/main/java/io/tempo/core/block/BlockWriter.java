@@ -243,7 +243,8 @@ public final class BlockWriter implements AutoCloseable {
                 bloomChecksums,
                 lineage != null ? lineage.latestStartNanos() : startsAfterEnd ? latestStart : 0,
                 written.hashRange(spec.tenantId()),
-                lineage == null ? "" : lineage.retentionApplied());
+                lineage == null ? "" : lineage.retentionApplied(),
+                lineage == null ? BlockOrigin.UNKNOWN : lineage.origin());
     }
 
     private Instant within(long unixNanos) {

@@ -115,6 +115,12 @@ public final class JoinedTable implements TraceTable {
         return ids.build();
     }
 
+    /** These traces with the spans of a further table after their own, repeats included. */
+    JoinedTable followedBy(TraceTable last) {
+        List<TraceTable> all = Stream.concat(fragments.stream(), Stream.of(last)).toList();
+        return new JoinedTable(all, all, reads, true);
+    }
+
     /** The traces that pass a test, possibly none. */
     public JoinedTable where(IntPredicate wanted) {
         int[] kept = IntStream.range(0, traceCount()).filter(wanted).toArray();

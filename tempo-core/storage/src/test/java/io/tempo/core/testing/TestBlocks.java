@@ -51,7 +51,13 @@ public final class TestBlocks {
     public static BlockMeta asTempoWrote(
             ObjectStore objects, BlockMeta block, int replicationFactor) throws IOException {
         ObjectNode json = BlockMetaJson.toJsonNode(block);
-        json.remove(List.of("bloomChecksums", "latestStartNanos", "hashRange"));
+        json.remove(
+                List.of(
+                        "bloomChecksums",
+                        "latestStartNanos",
+                        "hashRange",
+                        "origin",
+                        "retentionApplied"));
         json.put("replicationFactor", replicationFactor);
         BlockMeta meta = BlockMetaJson.fromJsonNode(json, "the meta");
         String folder = block.tenantId() + "/" + block.blockId() + "/";

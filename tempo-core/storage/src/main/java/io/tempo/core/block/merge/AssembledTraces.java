@@ -110,9 +110,27 @@ final class AssembledTraces {
         return traces.layout.duplicateSpans;
     }
 
-    /** The traces that a filter drops, by their order among these. */
-    BitSet dropped(DropFilter filter) throws IOException {
-        return filter.dropped(new SpanTable(traces.columns, traces.layout));
+    /**
+     * Returns the traces that a filter drops, by their order among these. They keep their rows; the
+     * other traces lose the spans that a {@link SpanFilter} drops.
+     */
+    BitSet apply(DropFilter filter) throws IOException {
+        SpanTable table = new SpanTable(traces.columns, traces.layout);
+        if (!(filter instanceof SpanFilter ofSpans)) {
+            return filter.dropped(table);
+        }
+        BitSet spans = ofSpans.droppedSpans(table);
+        BitSet dropped = SpanFilter.tracesWithOnly(spans, table);
+        int[] start = traces.layout.traceSpanStart;
+        dropped.stream().forEach(trace -> spans.clear(start[trace], start[trace + 1]));
+        SpanColumnsBuilder kept = new SpanColumnsBuilder();
+        SpanCopier copier = new SpanCopier(traces.columns, kept);
+        for (int s = spans.nextClearBit(0); s < table.spanCount(); s = spans.nextClearBit(s + 1)) {
+            copier.copy(traces.layout.spans[s]);
+        }
+        SpanColumns columns = kept.columns();
+        traces = new SortedTraces(columns, TraceLayout.of(columns));
+        return dropped;
     }
 
     RowSource rows(BlockSchema schema) {

@@ -190,6 +190,7 @@ public final class BlockMerger {
             for (int t = 0; t < plan.traces; t++) {
                 together.set(t, plan.parts(t) > 1);
             }
+            together.or(plan.trimmed);
         } else if (plan.joined > 0) {
             joined = JoinedTraces.read(schema, plan, sources);
             together = joined.withRepeatedSpans();
@@ -199,7 +200,7 @@ public final class BlockMerger {
         if (!together.isEmpty()) {
             AssembledTraces assembled = AssembledTraces.read(plan, together);
             duplicateSpans += assembled.duplicateSpans();
-            dropped = filter == null ? dropped : assembled.dropped(filter);
+            dropped = filter == null ? dropped : assembled.apply(filter);
             droppedTraces += dropped.cardinality();
             sources.add(assembled.rows(schema));
         }

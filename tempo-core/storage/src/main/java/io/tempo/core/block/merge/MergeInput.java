@@ -7,6 +7,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.RowGroupWeight;
 import io.tempo.core.block.RowRange;
 import io.tempo.core.block.SortedTraces;
+import io.tempo.core.columns.TraceTable;
 import io.tempo.core.parquet.FileRows;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.RowBytes;
@@ -48,6 +49,9 @@ final class MergeInput {
 
     /** Traces that the filter drops, as far as this block has them; null if all stay. */
     private BitSet dropped;
+
+    /** Traces of which a {@link SpanFilter} drops any span. */
+    private BitSet trimmed = new BitSet();
 
     /**
      * @param spec of the merged block
@@ -106,7 +110,14 @@ final class MergeInput {
                 weight.memoryPerSpan() * rowGroupSpans() > MEASURED_BYTES
                         ? RowBytes.of(range.file, rowGroup, spans, LARGE_TRACE_BYTES)
                         : null;
-        dropped = filter == null ? null : filter.dropped(reader.table(rowGroup));
+        if (filter instanceof SpanFilter ofSpans) {
+            TraceTable table = reader.table(rowGroup);
+            BitSet droppedSpans = ofSpans.droppedSpans(table);
+            dropped = SpanFilter.tracesWithOnly(droppedSpans, table);
+            trimmed = SpanFilter.tracesWith(droppedSpans, table);
+        } else {
+            dropped = filter == null ? null : filter.dropped(reader.table(rowGroup));
+        }
     }
 
     /** How many spans each trace has. */
@@ -142,6 +153,7 @@ final class MergeInput {
         return at == 0
                 && hasSameColumns
                 && copier.canCopy()
+                && trimmed.isEmpty()
                 && (dropped == null || dropped.isEmpty());
     }
 
@@ -225,6 +237,11 @@ final class MergeInput {
     /** Whether the filter drops the trace, provided that no other block has a fragment of it. */
     boolean isDropped() {
         return dropped != null && dropped.get(at);
+    }
+
+    /** Whether the filter drops some spans of the trace, and not all. */
+    boolean isTrimmed() {
+        return trimmed.get(at) && !isDropped();
     }
 
     void next() {

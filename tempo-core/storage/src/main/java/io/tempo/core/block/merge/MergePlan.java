@@ -57,6 +57,9 @@ final class MergePlan {
     /** Traces that the filter drops. */
     int dropped;
 
+    /** The positions of the traces that lose some spans. */
+    final BitSet trimmed = new BitSet();
+
     /** Estimated heap bytes for writing the row group. */
     long memoryBytes;
 
@@ -102,6 +105,7 @@ final class MergePlan {
             }
             plan.begin(high, low);
             boolean isDropped = false;
+            boolean isTrimmed = false;
             int spans = 0;
             for (int i = first; i >= 0; i = open.nextSetBit(i + 1)) {
                 if (heads[2 * i] != high || heads[2 * i + 1] != low) {
@@ -111,6 +115,7 @@ final class MergePlan {
                 size += input.size();
                 spans += input.spans();
                 isDropped = input.isDropped();
+                isTrimmed |= input.isTrimmed();
                 if (range[i] < 0 || plan.ranges.get(range[i]).rowGroup != input.rowGroup()) {
                     range[i] = plan.ranges.size();
                     plan.ranges.add(new Range(input, i));
@@ -121,7 +126,8 @@ final class MergePlan {
                 input.next();
                 look(input, i, heads, open);
             }
-            if (plan.end(isDropped) && copied) {
+            plan.trimmed.set(plan.traces, isTrimmed);
+            if ((plan.end(isDropped) && copied) || isTrimmed) {
                 memory += (double) BYTES_PER_COPIED_SPAN * spans;
             }
         }

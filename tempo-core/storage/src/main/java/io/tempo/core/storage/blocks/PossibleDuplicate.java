@@ -1,27 +1,63 @@
 package io.tempo.core.storage.blocks;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockOrigin;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
- * A block whose spans may also be in other blocks. With {@code flush_to_storage}, Tempo 2 stored
- * spans twice: its ingesters in blocks without a replication factor, and its metrics-generators in
- * blocks with the factor 1. Either kind can have spans that the other lacks, so only a comparison
- * of the spans can tell what is a duplicate.
+ * A block whose spans may also be in other blocks. Tempo 2 stored a span once for each ingester
+ * that had it, in blocks without a replication factor. With {@code flush_to_storage}, a
+ * metrics-generator stored it once more, in a block with the factor 1. Any of these blocks can have
+ * spans that the others lack, so only a comparison of the spans can tell what is a duplicate.
  *
- * <p>Blocks with bloom checksums were written by this project, and are never suspected. So a
- * rewritten block must stay without them as long as it may have duplicates.
+ * <p>Of two blocks that {@linkplain #mayShareSpans may share spans}, exactly one is an original of
+ * the other, and there are no cycles. So one copy of each span remains if all blocks leave out what
+ * their originals have.
  *
- * @param block a block with a replication factor and without bloom checksums
- * @param originals the blocks without a replication factor that overlap it in time; at least one
+ * @param block its origin is {@link BlockOrigin#UNKNOWN}
+ * @param originals the blocks that may share spans with it, and that keep them
  */
 public record PossibleDuplicate(BlockMeta block, List<BlockMeta> originals) {
 
+    /** Of two blocks, the first is the original. The block that ends later also expires later. */
+    private static final Comparator<BlockMeta> ORIGINALS_FIRST =
+            Comparator.comparing(BlockOrigin::of)
+                    .thenComparing(block -> block.replicationFactor() != 0)
+                    .thenComparing(BlockMeta::endTime, Comparator.reverseOrder())
+                    .thenComparing(BlockMeta::blockId);
+
     public PossibleDuplicate {
         originals = List.copyOf(originals);
+    }
+
+    /** A block with its originals among the live blocks of its tenant; there may be none. */
+    public static PossibleDuplicate of(BlockMeta block, List<BlockMeta> live) {
+        return new PossibleDuplicate(
+                block,
+                live.stream()
+                        .filter(other -> mayShareSpans(block, other))
+                        .filter(other -> ORIGINALS_FIRST.compare(other, block) < 0)
+                        .toList());
+    }
+
+    /** Whether Tempo 2 may have stored a span in both of two blocks, by their metas. */
+    public static boolean mayShareSpans(BlockMeta a, BlockMeta b) {
+        return (a.replicationFactor() == 0 || b.replicationFactor() == 0)
+                && a.overlaps(b.startNanos(), b.endNanos())
+                && (BlockOrigin.of(a) == BlockOrigin.UNKNOWN
+                        || BlockOrigin.of(b) == BlockOrigin.UNKNOWN)
+                && mayBeOfTempo(a)
+                && mayBeOfTempo(b)
+                && !a.blockId().equals(b.blockId());
+    }
+
+    private static boolean mayBeOfTempo(BlockMeta block) {
+        return BlockOrigin.of(block) != BlockOrigin.RECEIVED && block.version() != null;
     }
 
     /** The block, then its originals. */
@@ -36,40 +72,49 @@ public record PossibleDuplicate(BlockMeta block, List<BlockMeta> originals) {
         return block.size() + originals.stream().mapToLong(BlockMeta::size).sum();
     }
 
-    /** Finds the possible duplicates among the live blocks of a tenant, newest first. */
+    /** Finds the live blocks of a tenant that have originals, newest first. */
     static List<PossibleDuplicate> among(List<BlockMeta> live) {
+        if (live.stream().noneMatch(meta -> meta.replicationFactor() == 0)) {
+            return List.of();
+        }
         List<BlockMeta> newestFirst =
-                live.stream().anyMatch(meta -> meta.replicationFactor() == 0)
-                        ? live.stream()
-                                .filter(meta -> meta.version() != null)
-                                .sorted(
-                                        Comparator.comparing(BlockMeta::endTime)
-                                                .thenComparing(BlockMeta::blockId)
-                                                .reversed())
-                                .toList()
-                        : List.of();
-        List<BlockMeta> originals =
-                newestFirst.stream().filter(meta -> meta.replicationFactor() == 0).toList();
-        List<PossibleDuplicate> found = new ArrayList<>();
+                live.stream()
+                        .filter(PossibleDuplicate::mayBeOfTempo)
+                        .sorted(
+                                Comparator.comparingLong(BlockMeta::endNanos)
+                                        .thenComparing(BlockMeta::blockId)
+                                        .reversed())
+                        .toList();
+        Map<BlockMeta, List<BlockMeta>> originals = new IdentityHashMap<>();
         // A sweep backwards in time, since there can be tens of thousands of each kind.
-        List<BlockMeta> open = new ArrayList<>();
-        int next = 0;
+        List<BlockMeta> ofIngesters = new ArrayList<>();
+        List<BlockMeta> others = new ArrayList<>();
         for (BlockMeta block : newestFirst) {
-            if (block.replicationFactor() == 0 || !block.bloomChecksums().isEmpty()) {
-                continue;
-            }
-            long start = block.startNanos();
-            long end = block.endNanos();
-            while (next < originals.size() && originals.get(next).endNanos() >= start) {
-                open.add(originals.get(next++));
-            }
-            open.removeIf(original -> original.startTime().isAfter(block.endTime().plusSeconds(1)));
-            List<BlockMeta> overlapping =
-                    open.stream().filter(original -> original.overlaps(start, end)).toList();
-            if (!overlapping.isEmpty()) {
-                found.add(new PossibleDuplicate(block, overlapping));
+            pair(block, ofIngesters, originals);
+            if (block.replicationFactor() == 0) {
+                pair(block, others, originals);
+                ofIngesters.add(block);
+            } else {
+                others.add(block);
             }
         }
-        return List.copyOf(found);
+        return newestFirst.stream()
+                .filter(originals::containsKey)
+                .map(block -> new PossibleDuplicate(block, originals.get(block)))
+                .toList();
+    }
+
+    /** Pairs a block with some that end later, and removes those that begin after its end. */
+    private static void pair(
+            BlockMeta block, List<BlockMeta> later, Map<BlockMeta, List<BlockMeta>> originals) {
+        later.removeIf(other -> other.startNanos() > block.endNanos());
+        for (BlockMeta other : later) {
+            if (mayShareSpans(block, other)) {
+                boolean isOriginal = ORIGINALS_FIRST.compare(block, other) < 0;
+                originals
+                        .computeIfAbsent(isOriginal ? other : block, _ -> new ArrayList<>())
+                        .add(isOriginal ? block : other);
+            }
+        }
     }
 }

@@ -11,6 +11,7 @@ import com.google.protobuf.Timestamp;
 import com.google.protobuf.WireFormat;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockOrigin;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
@@ -93,6 +94,9 @@ final class TenantIndexProtobuf {
         }
         if (!meta.retentionApplied().isEmpty()) {
             message.setRetentionApplied(meta.retentionApplied());
+        }
+        if (meta.recordedOrigin() != BlockOrigin.UNKNOWN) {
+            message.setOrigin(meta.recordedOrigin().text());
         }
         if (!meta.replaces().isEmpty()) {
             message.setReplaces(bytes(meta.replaces()));
@@ -222,7 +226,8 @@ final class TenantIndexProtobuf {
                 meta.getBloomChecksumsList(),
                 meta.getLatestStartNanos(),
                 HashRange.ofText(meta.getHashRange()),
-                meta.getRetentionApplied());
+                meta.getRetentionApplied(),
+                BlockOrigin.ofText(meta.getOrigin()));
     }
 
     private static void checkMeta(UUID blockId, String format, long... numbers)

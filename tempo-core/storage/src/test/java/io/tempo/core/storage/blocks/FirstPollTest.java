@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
@@ -90,10 +91,11 @@ class FirstPollTest {
         BlockMeta input = publish(1, List.of());
         publish(2, List.of(input.blockId()));
         publishAndIndex(TenantPoll.MANY_BLOCKS);
-        List<BlockMeta> ofTempo =
-                published.stream()
-                        .map(m -> m.withoutBloomChecksums().withReplaces(List.of()))
-                        .toList();
+        List<BlockMeta> ofTempo = new ArrayList<>();
+        for (BlockMeta meta : published) {
+            var json = BlockMetaJson.toJsonNode(meta).remove(List.of("bloomChecksums", "replaces"));
+            ofTempo.add(BlockMetaJson.fromJsonNode(json, "the meta"));
+        }
         store.writeIndex(
                 TENANT, new TenantIndex(clock.instant(), new TenantBlocks(ofTempo, List.of())));
 

@@ -7,6 +7,7 @@ import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStream;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockOrigin;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.storage.blocks.proto.TenantIndexProto.Index;
@@ -180,7 +181,8 @@ class TenantIndexProperties {
                 List.of(random.nextInt()),
                 random.nextBoolean() ? 0 : random.nextLong(Long.MAX_VALUE),
                 random.nextBoolean() ? HashRange.ALL : HashRange.part(random.nextLong(), 6, random.nextInt(64)),
-                random.nextBoolean() ? "" : "%016x:01".formatted(random.nextLong()));
+                random.nextBoolean() ? "" : "%016x:01".formatted(random.nextLong()),
+                BlockOrigin.values()[random.nextInt(BlockOrigin.values().length)]);
     }
 
     private static Instant time(Random random) {
