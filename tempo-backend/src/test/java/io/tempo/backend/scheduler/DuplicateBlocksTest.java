@@ -204,6 +204,17 @@ class DuplicateBlocksTest {
     }
 
     @Test
+    void comparesARowGroupInSeveralRangesOfIds() throws IOException {
+        long[] all = LongStream.rangeClosed(1, 40_000).toArray();
+        ofIngester(earlier, Arrays.stream(all).filter(span -> span % 997 != 0).toArray());
+        ofGenerator(earlier, all);
+
+        settle();
+
+        assertThat(world.spans()).isEqualTo(Arrays.stream(all).boxed().toList());
+    }
+
+    @Test
     void spansWithTheSameIdsAndOtherContentStay() throws IOException {
         ofIngester(hours(0, 1), 1);
         ofGenerator(earlier, 1);

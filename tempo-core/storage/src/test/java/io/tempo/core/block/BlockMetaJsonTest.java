@@ -139,4 +139,20 @@ class BlockMetaJsonTest {
                 .hasMessageContaining("t/b/meta.json")
                 .hasMessageContaining(message);
     }
+
+    @Test
+    void keepsWhatARewriteRecords() throws IOException {
+        String json =
+                STORED.replaceFirst(
+                        "}$",
+                        ",\"retentionApplied\":\"00000000000000ff:10\",\"origin\":\"deduplicated\"}");
+
+        BlockMeta meta = read(json).withReplaces(List.of());
+
+        assertThat(meta.retentionApplied()).isEqualTo("00000000000000ff:10");
+        assertThat(BlockOrigin.of(meta)).isEqualTo(BlockOrigin.DEDUPLICATED);
+        assertThat(new String(BlockMetaJson.write(meta), StandardCharsets.UTF_8)).isEqualTo(json);
+        assertThat(BlockOrigin.of(read(json.replace("deduplicated", "of a later version"))))
+                .isEqualTo(BlockOrigin.UNKNOWN);
+    }
 }

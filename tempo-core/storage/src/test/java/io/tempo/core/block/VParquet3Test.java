@@ -13,6 +13,7 @@ import io.opentelemetry.proto.common.v1.KeyValueList;
 import io.opentelemetry.proto.resource.v1.Resource;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
@@ -22,6 +23,7 @@ import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetWriter;
 import io.tempo.core.parquet.ReadGate;
 import io.tempo.core.parquet.WrittenFile;
+import io.tempo.core.split.JoinedTable;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.TableContents;
@@ -102,6 +104,27 @@ class VParquet3Test {
             assertThat(TableContents.of(table.select(trace)))
                     .isEqualTo(TableContents.of(new SpanTable(reader.readRows(0, trace, trace + 1))));
         }
+    }
+
+    @Test
+    void aRewriteAsVParquet4HasTheSameSpans() throws IOException {
+        BlockReader input = block();
+        BlockSpec spec =
+                BlockSpec.of(new UUID(1, 3), "t", BlockVersion.VPARQUET4)
+                        .withDedicatedColumns(DEDICATED)
+                        .withLineage(BlockLineage.of(List.of(input.meta())));
+        MemoryBlock output = new MemoryBlock();
+
+        BlockMeta meta =
+                new BlockMerger(spec, null, s -> new BlockWriter(s, output))
+                        .merge(List.of(input))
+                        .meta();
+
+        TraceTable rewritten = BlockReader.open(meta, output).table(0);
+        assertThat(rewritten.spanCount()).isEqualTo(input.table(0).spanCount());
+        assertThat(new JoinedTable(List.of(input.table(0), rewritten)).spanCount())
+                .as("each is a duplicate of the other")
+                .isEqualTo(rewritten.spanCount());
     }
 
     private static BlockReader block() throws IOException {

@@ -26,17 +26,25 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.split.DuplicateSpans;
+import io.tempo.core.split.TraceBatches;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.testing.MemoryBlock;
+import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.TableContents;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.Traces;
 
+import net.jqwik.api.Assume;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +52,8 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A merged block equals a block that was written from all spans at once. */
 class BlockMergerProperties {
@@ -93,6 +103,74 @@ class BlockMergerProperties {
             SpanColumns trace = BlockReader.open(merged.meta(), output).findTrace(id);
             assertThat(trace.spanCount).isEqualTo(wanted.get(id).size() - 1);
         }
+    }
+
+    @Property(tries = 30)
+    void aBlockWithoutDuplicatesIsLikeOneOfItsOtherSpans(@ForAll long seed) throws IOException {
+        Random random = new Random(seed);
+        BlockStore store =
+                new BlockStore(new MemoryObjectStore(), 1 << 20, 1 << 20, new ColumnCache(1 << 20));
+        // The requests of the block, of its two originals, and of the block alone.
+        List<List<byte[]>> requests =
+                Stream.<List<byte[]>>generate(ArrayList::new).limit(4).toList();
+        List<ByteString> traceIds = List.of(id(random, 16), id(random, 16), id(random, 16));
+        List<ByteString> spanIds = new ArrayList<>(List.of(id(random, 8)));
+        RandomTraces traces = new RandomTraces(random, false);
+        for (int i = 0; i < 24; i++) {
+            byte[] request = shared(traces.request(), traceIds, spanIds, random).toByteArray();
+            // A span without an id repeats none.
+            SpanColumns columns = Traces.columns(request);
+            if (Arrays.stream(columns.spanId, 0, columns.spanCount).allMatch(id -> id != 0)) {
+                int blocks = 1 + random.nextInt(7);
+                IntStream.range(0, 4)
+                        .filter(b -> b < 3 ? (blocks & (1 << b)) != 0 : blocks == 1)
+                        .forEach(b -> requests.get(b).add(request));
+            }
+        }
+        List<SpanColumns> spans =
+                requests.stream().map(r -> Traces.columns(r.toArray(byte[][]::new))).toList();
+        Assume.that(spans.stream().allMatch(columns -> columns.spanCount > 0));
+        // Some layouts store an array of one string as the string, so all blocks have the same.
+        BlockSpec layout = spec(random);
+        List<BlockMeta> blocks = new ArrayList<>();
+        for (SpanColumns columns : spans) {
+            try (BlockWriter block = store.create(like(layout, random))) {
+                block.add(SortedTraces.of(columns));
+                blocks.add(block.finish());
+                block.publish();
+            }
+        }
+        BlockMeta input = blocks.getFirst();
+        PossibleDuplicate candidate = new PossibleDuplicate(input, blocks.subList(1, 3));
+        long memory = random.nextBoolean() ? TraceBatches.MAX_BYTES : 1000;
+        SpanFilter filter = DuplicateSpans.of(store, candidate, memory)::in;
+        BlockSpec spec = like(layout, random).withLineage(BlockLineage.of(List.of(input)));
+
+        BlockMeta rest =
+                new BlockMerger(spec, filter, store::create)
+                        .merge(List.of(store.open(input)))
+                        .meta();
+
+        assertThat(contents(store.open(rest))).isEqualTo(contents(store.open(blocks.getLast())));
+        assertThat(DuplicateSpans.areAll(store, candidate)).isFalse();
+        assertThat(
+                        DuplicateSpans.areAll(
+                                store,
+                                new PossibleDuplicate(
+                                        input, List.of(rest, blocks.get(1), blocks.get(2)))))
+                .isTrue();
+    }
+
+    private static BlockSpec like(BlockSpec layout, Random random) {
+        BlockSpec spec = BlockSpec.of(new UUID(1, random.nextLong()), "t", layout.version());
+        return TestBlocks.withRowGroupBytes(spec, 200L << random.nextInt(14))
+                .withDedicatedColumns(layout.dedicatedColumns());
+    }
+
+    private static ByteString id(Random random, int bytes) {
+        byte[] id = new byte[bytes];
+        random.nextBytes(id);
+        return ByteString.copyFrom(id);
     }
 
     /** Blocks that share some traces and some spans. */
