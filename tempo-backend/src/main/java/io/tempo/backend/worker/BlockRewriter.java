@@ -19,7 +19,7 @@ import io.tempo.core.block.merge.BlockMerger;
 import io.tempo.core.block.merge.DamagedInputException;
 import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.block.merge.OversizedTrace;
-import io.tempo.core.block.merge.SpanFilter;
+import io.tempo.core.block.merge.SpanDropFilter;
 import io.tempo.core.config.BlockConfig;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
@@ -205,7 +205,7 @@ public final class BlockRewriter {
             throws IOException {
         PossibleDuplicate candidate = new PossibleDuplicate(job.inputs().getFirst(), originals);
         DuplicateSpans duplicates = DuplicateSpans.of(store, candidate, ASSEMBLED_BYTES);
-        SpanFilter filter =
+        SpanDropFilter filter =
                 table -> {
                     try {
                         return duplicates.in(table);

@@ -312,7 +312,7 @@ class DuplicateBlocksTest {
                 int to = from + 1 + random.nextInt(2);
                 int factor = random.nextInt(3) == 0 ? 1 : 0;
                 long[] spans =
-                        LongStream.range(20 * from + 1, 20 * to)
+                        LongStream.range(20L * from + 1, 20L * to)
                                 .filter(_ -> random.nextInt(3) > 0)
                                 .filter(span -> factor == 0 || ofGenerators.add(span))
                                 .toArray();

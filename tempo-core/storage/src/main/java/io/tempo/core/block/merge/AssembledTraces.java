@@ -112,15 +112,15 @@ final class AssembledTraces {
 
     /**
      * Returns the traces that a filter drops, by their order among these. They keep their rows; the
-     * other traces lose the spans that a {@link SpanFilter} drops.
+     * other traces lose the spans that a {@link SpanDropFilter} drops.
      */
     BitSet apply(DropFilter filter) throws IOException {
         SpanTable table = new SpanTable(traces.columns, traces.layout);
-        if (!(filter instanceof SpanFilter ofSpans)) {
+        if (!(filter instanceof SpanDropFilter ofSpans)) {
             return filter.dropped(table);
         }
         BitSet spans = ofSpans.droppedSpans(table);
-        BitSet dropped = SpanFilter.tracesWithOnly(spans, table);
+        BitSet dropped = SpanDropFilter.tracesWithOnly(spans, table);
         int[] start = traces.layout.traceSpanStart;
         dropped.stream().forEach(trace -> spans.clear(start[trace], start[trace + 1]));
         SpanColumnsBuilder kept = new SpanColumnsBuilder();

@@ -50,7 +50,7 @@ final class MergeInput {
     /** Traces that the filter drops, as far as this block has them; null if all stay. */
     private BitSet dropped;
 
-    /** Traces of which a {@link SpanFilter} drops any span. */
+    /** Traces of which a {@link SpanDropFilter} drops any span. */
     private BitSet trimmed = new BitSet();
 
     /**
@@ -110,11 +110,11 @@ final class MergeInput {
                 weight.memoryPerSpan() * rowGroupSpans() > MEASURED_BYTES
                         ? RowBytes.of(range.file, rowGroup, spans, LARGE_TRACE_BYTES)
                         : null;
-        if (filter instanceof SpanFilter ofSpans) {
+        if (filter instanceof SpanDropFilter ofSpans) {
             TraceTable table = reader.table(rowGroup);
             BitSet droppedSpans = ofSpans.droppedSpans(table);
-            dropped = SpanFilter.tracesWithOnly(droppedSpans, table);
-            trimmed = SpanFilter.tracesWith(droppedSpans, table);
+            dropped = SpanDropFilter.tracesWithOnly(droppedSpans, table);
+            trimmed = SpanDropFilter.tracesWith(droppedSpans, table);
         } else {
             dropped = filter == null ? null : filter.dropped(reader.table(rowGroup));
         }

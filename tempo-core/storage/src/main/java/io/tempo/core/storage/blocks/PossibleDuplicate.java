@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * A block whose spans may also be in other blocks. Tempo 2 stored a span once for each ingester
@@ -85,7 +84,7 @@ public record PossibleDuplicate(BlockMeta block, List<BlockMeta> originals) {
                                         .thenComparing(BlockMeta::blockId)
                                         .reversed())
                         .toList();
-        Map<BlockMeta, List<BlockMeta>> originals = new IdentityHashMap<>();
+        IdentityHashMap<BlockMeta, List<BlockMeta>> originals = new IdentityHashMap<>();
         // A sweep backwards in time, since there can be tens of thousands of each kind.
         List<BlockMeta> ofIngesters = new ArrayList<>();
         List<BlockMeta> others = new ArrayList<>();
@@ -106,7 +105,9 @@ public record PossibleDuplicate(BlockMeta block, List<BlockMeta> originals) {
 
     /** Pairs a block with some that end later, and removes those that begin after its end. */
     private static void pair(
-            BlockMeta block, List<BlockMeta> later, Map<BlockMeta, List<BlockMeta>> originals) {
+            BlockMeta block,
+            List<BlockMeta> later,
+            IdentityHashMap<BlockMeta, List<BlockMeta>> originals) {
         later.removeIf(other -> other.startNanos() > block.endNanos());
         for (BlockMeta other : later) {
             if (mayShareSpans(block, other)) {

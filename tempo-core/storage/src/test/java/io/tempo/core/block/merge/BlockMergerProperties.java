@@ -143,7 +143,7 @@ class BlockMergerProperties {
         BlockMeta input = blocks.getFirst();
         PossibleDuplicate candidate = new PossibleDuplicate(input, blocks.subList(1, 3));
         long memory = random.nextBoolean() ? TraceBatches.MAX_BYTES : 1000;
-        SpanFilter filter = DuplicateSpans.of(store, candidate, memory)::in;
+        SpanDropFilter filter = DuplicateSpans.of(store, candidate, memory)::in;
         BlockSpec spec = like(layout, random).withLineage(BlockLineage.of(List.of(input)));
 
         BlockMeta rest =

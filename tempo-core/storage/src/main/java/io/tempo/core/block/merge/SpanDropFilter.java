@@ -9,8 +9,7 @@ import java.util.BitSet;
  * Selects single spans to drop when a block is rewritten. A trace that loses only some spans is
  * assembled in memory, and the filter is then asked about it a second time. For one thread.
  */
-@FunctionalInterface
-public interface SpanFilter extends DropFilter {
+public interface SpanDropFilter extends DropFilter {
 
     /**
      * The spans of a table to drop, by their index in it.
