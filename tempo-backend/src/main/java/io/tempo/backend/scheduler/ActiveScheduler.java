@@ -77,8 +77,11 @@ final class ActiveScheduler {
     /** The last heartbeat of each job; none for jobs that the previous lease holder assigned. */
     private final Map<UUID, Long> heartbeatNanos = new ConcurrentHashMap<>();
 
-    /** The space that the output of each merge may take. Guarded by the job lock. */
-    private final Map<UUID, Long> mergeBytes = new HashMap<>();
+    /** The merges that this scheduler has assigned, by job. Guarded by the job lock. */
+    private final Map<UUID, Assigned> assigned = new HashMap<>();
+
+    /** A merge, and the space that its output may take. */
+    private record Assigned(MergeQueue.Merge merge, long bytes) {}
 
     ActiveScheduler(
             Ledger ledger,
@@ -158,7 +161,8 @@ final class ActiveScheduler {
         boolean confirmed = false;
         try {
             if (running.redaction() != null
-                    || areReplaceable(job.tenant(), job.inputs(), job.kind())) {
+                    || (areReplaceable(job.tenant(), job.inputs(), job.kind())
+                            && areOriginalsLive(job))) {
                 ledger.flushIfCheap();
                 confirmed = true;
                 context.metrics().created(running);
@@ -188,11 +192,13 @@ final class ActiveScheduler {
                     merge != null;
                     merge = merges.next(ledger.state())) {
                 long bytes = context.sizes().of(merge.inputs());
-                if (disk.hasRoomFor(bytes + bytesOfRunningMerges())
-                        && knowsAllParts(merge)
-                        && areIdle(merge.inputs())) {
-                    BlockJob job = begin(merge, worker);
-                    mergeBytes.put(job.id(), bytes);
+                Optional<BlockJob.Operation> operation =
+                        disk.hasRoomFor(bytes + bytesOfRunningMerges()) && areIdle(merge.inputs())
+                                ? merges.operation(merge, ledger.state().busy())
+                                : Optional.empty();
+                if (operation.isPresent()) {
+                    BlockJob job = begin(merge, operation.get(), worker);
+                    assigned.put(job.id(), new Assigned(merge, bytes));
                     return Optional.of(job);
                 }
                 context.metrics().dropped(merge.tenant(), merge.kind());
@@ -203,8 +209,8 @@ final class ActiveScheduler {
     }
 
     private long bytesOfRunningMerges() {
-        mergeBytes.keySet().retainAll(ledger.state().jobs().stream().map(RunningJob::id).toList());
-        return mergeBytes.values().stream().mapToLong(Long::longValue).sum();
+        assigned.keySet().retainAll(ledger.state().jobs().stream().map(RunningJob::id).toList());
+        return assigned.values().stream().mapToLong(Assigned::bytes).sum();
     }
 
     /** As {@link JobSource#nextIndexJob}. */
@@ -239,15 +245,16 @@ final class ActiveScheduler {
         return context.blocks().blocks(tenant).asInputs(blocks, context.clocks().now());
     }
 
-    private BlockJob begin(MergeQueue.Merge merge, String worker) throws IOException {
+    private BlockJob begin(MergeQueue.Merge merge, BlockJob.Operation operation, String worker)
+            throws IOException {
         return begin(
                 new BlockJob(
                         UUID.randomUUID(),
                         merge.kind(),
                         merge.tenant(),
                         inputs(merge.tenant(), merge.inputs()),
-                        RewrittenBlocks.id(merge.asOf()),
-                        merge.operation(context.blocks().blocks(merge.tenant()).live())),
+                        UUID.randomUUID(),
+                        operation),
                 worker,
                 null);
     }
@@ -257,12 +264,6 @@ final class ActiveScheduler {
         ledger.changeNowStoreLater(state -> state.with(running));
         heartbeatNanos.put(job.id(), context.clocks().nanos());
         return job;
-    }
-
-    /** A block that the list lacks may have the span for which a trace is kept. */
-    private boolean knowsAllParts(MergeQueue.Merge merge) {
-        return merge.expired() == null
-                || context.blocks().known(merge.tenant()).missing().isEmpty();
     }
 
     private boolean areIdle(List<BlockMeta> blocks) {
@@ -278,6 +279,19 @@ final class ActiveScheduler {
             if (!exists(tenant, id, kind)
                     || (block.compactionLevel() == 0 && isFlagged(tenant, id))) {
                 return false;
+            }
+        }
+        return true;
+    }
+
+    /** The spans of an original that was replaced may now be only in the job's input. */
+    private boolean areOriginalsLive(BlockJob job) throws IOException {
+        if (job.operation() instanceof BlockJob.DropDuplicates(List<BlockMeta> originals)) {
+            for (BlockMeta original : originals) {
+                if (!exists(job.tenant(), original.blockId(), job.kind())) {
+                    merges.changed();
+                    return false;
+                }
             }
         }
         return true;
@@ -379,6 +393,16 @@ final class ActiveScheduler {
         if (job.redaction() == null) {
             ledger.changeNowStoreLater(state -> state.committing(commit));
             redactions.replaced(job.inputs(), job.output());
+            if (assigned.containsKey(job.id()) && assigned.get(job.id()).merge.dropsDuplicates()) {
+                merges.deduplication().rewritten(block, job.worker());
+            }
+            if (job.kind() == JobKind.RETENTION) {
+                LOG.info(
+                        "trace_retention rewrote block {} of tenant {}: {}",
+                        job.inputs().getFirst(),
+                        job.tenant(),
+                        outcome(block));
+            }
             return Optional.of(commit);
         }
         long found = traces(job) - (block == null ? 0 : block.totalObjects());
@@ -416,8 +440,8 @@ final class ActiveScheduler {
         for (UUID input : job.inputs()) {
             if (job.redaction() != null) {
                 redactions.markClean(job.redaction(), input);
-            } else {
-                merges.partlyExpired().isClean(input, job.began());
+            } else if (assigned.containsKey(job.id())) {
+                merges.partlyExpired().isClean(input, assigned.get(job.id()).merge.expired());
             }
         }
         ended(job, true, "%,d traces found, nothing written".formatted(found));

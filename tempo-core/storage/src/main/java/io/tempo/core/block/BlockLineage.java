@@ -2,6 +2,7 @@ package io.tempo.core.block;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,6 +18,8 @@ import java.util.UUID;
  * @param replicationFactor 0 if an input has none: such blocks are where the duplicates of Tempo 2
  *     are looked for. Otherwise 1
  * @param replaces the inputs, and the blocks that these replaced
+ * @param retentionApplied that of the inputs if all have the same, else empty
+ * @param origin the least certain of the inputs' origins
  */
 public record BlockLineage(
         Instant start,
@@ -24,7 +27,9 @@ public record BlockLineage(
         long latestStartNanos,
         int level,
         int replicationFactor,
-        List<UUID> replaces) {
+        List<UUID> replaces,
+        String retentionApplied,
+        BlockOrigin origin) {
 
     public BlockLineage {
         replaces = List.copyOf(replaces);
@@ -51,7 +56,34 @@ public record BlockLineage(
             replaces.addAll(input.replaces());
         }
         int factor = inputs.stream().anyMatch(input -> input.replicationFactor() == 0) ? 0 : 1;
+        List<String> applied = inputs.stream().map(BlockMeta::retentionApplied).distinct().toList();
         return new BlockLineage(
-                start, end, latestStart, level + 1, factor, new ArrayList<>(replaces));
+                start,
+                end,
+                latestStart,
+                level + 1,
+                factor,
+                new ArrayList<>(replaces),
+                applied.size() == 1 ? applied.getFirst() : "",
+                Collections.max(inputs.stream().map(BlockOrigin::of).toList()));
+    }
+
+    /** The same for a merge that drops the expired traces of all inputs. */
+    public BlockLineage withRetentionApplied(String rules) {
+        return new BlockLineage(
+                start, end, latestStartNanos, level, replicationFactor, replaces, rules, origin);
+    }
+
+    /** The same for a rewrite that drops all spans which deduplicated blocks have. */
+    public BlockLineage asDeduplicated() {
+        return new BlockLineage(
+                start,
+                end,
+                latestStartNanos,
+                level,
+                replicationFactor,
+                replaces,
+                retentionApplied,
+                BlockOrigin.DEDUPLICATED);
     }
 }

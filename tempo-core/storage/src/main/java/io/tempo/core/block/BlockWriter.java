@@ -242,7 +242,9 @@ public final class BlockWriter implements AutoCloseable {
                 lineage == null ? List.of() : lineage.replaces(),
                 bloomChecksums,
                 lineage != null ? lineage.latestStartNanos() : startsAfterEnd ? latestStart : 0,
-                written.hashRange(spec.tenantId()));
+                written.hashRange(spec.tenantId()),
+                lineage == null ? "" : lineage.retentionApplied(),
+                lineage == null ? BlockOrigin.UNKNOWN : lineage.origin());
     }
 
     private Instant within(long unixNanos) {

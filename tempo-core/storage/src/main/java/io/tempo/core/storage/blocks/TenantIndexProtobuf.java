@@ -11,6 +11,7 @@ import com.google.protobuf.Timestamp;
 import com.google.protobuf.WireFormat;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockOrigin;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
@@ -90,6 +91,12 @@ final class TenantIndexProtobuf {
         }
         if (!meta.hashRange().equals(HashRange.ALL)) {
             message.setHashRange(meta.hashRange().toText());
+        }
+        if (!meta.retentionApplied().isEmpty()) {
+            message.setRetentionApplied(meta.retentionApplied());
+        }
+        if (meta.recordedOrigin() != BlockOrigin.UNKNOWN) {
+            message.setOrigin(meta.recordedOrigin().text());
         }
         if (!meta.replaces().isEmpty()) {
             message.setReplaces(bytes(meta.replaces()));
@@ -218,7 +225,9 @@ final class TenantIndexProtobuf {
                 ids(meta.getReplaces()),
                 meta.getBloomChecksumsList(),
                 meta.getLatestStartNanos(),
-                HashRange.ofText(meta.getHashRange()));
+                HashRange.ofText(meta.getHashRange()),
+                meta.getRetentionApplied(),
+                BlockOrigin.ofText(meta.getOrigin()));
     }
 
     private static void checkMeta(UUID blockId, String format, long... numbers)
