@@ -17,6 +17,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Spans of tenant {{ $labels.tenant }} are discarded: {{ $labels.reason }}"
+      - alert: TempoReceiverRecordsLost
+        expr: >-
+          sum by (job) (increase(tempo_distributor_records_dropped_total[15m]) > 0
+          or (tempo_distributor_records_dropped_total > 0 unless tempo_distributor_records_dropped_total offset 15m))
+        labels: {severity: critical}
+        annotations:
+          summary: "Kafka deleted records before the Kafka receiver had stored them"
       - alert: TempoAttributesTruncated
         expr: >-
           sum by (tenant) (rate(tempo_distributor_attributes_truncated_total[10m])) > 0

@@ -45,6 +45,7 @@ tests:
       - {series: 'tempo_block_builder_records_dropped_total{job="t", reason="deleted"}', values: _x30 39x90}
       - {series: 'tempo_block_builder_records_dropped_total{job="t", reason="invalid_tenant"}', values: _x30 0x90}
       - {series: 'tempo_block_builder_recreated_partitions_total{job="t"}', values: _x30 1x90}
+      - {series: 'tempo_distributor_records_dropped_total{job="t", reason="deleted"}', values: _x30 224x90}
       - {series: 'tempo_peers_log_lost_objects_total{job="t"}', values: _x30 1x90}
       - {series: 'tempo_live_store_unstored_age_seconds{job="t", partition="0"}', values: 300x120}
       - {series: 'tempo_live_store_unstored_age_seconds{job="t", partition="1"}', values: 0+60x60 0x60}
@@ -53,6 +54,7 @@ tests:
         eval_time: 40m
         exp_samples:
           - {labels: '{alertname="TempoRecordsLost"}', value: 1}
+          - {labels: '{alertname="TempoReceiverRecordsLost"}', value: 1}
           - {labels: '{alertname="TempoTopicRecreated"}', value: 1}
           - {labels: '{alertname="TempoPeerSpansLost"}', value: 1}
           - {labels: '{alertname="TempoPartitionNotStored"}', value: 1}

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.grpc.Status;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.ingest.IngestBackpressureException;
@@ -96,6 +97,11 @@ public final class Distributor {
 
     RefusedOrigins refusedOrigins() {
         return refusedOrigins;
+    }
+
+    /** As {@link DistributorMetrics#deletedRecords}. */
+    Counter deletedRecords() {
+        return metrics.deletedRecords();
     }
 
     /** The counters of a receiver, to pass to {@link #ingest}. */

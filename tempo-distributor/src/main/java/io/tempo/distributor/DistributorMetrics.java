@@ -37,6 +37,14 @@ final class DistributorMetrics {
                 registry.counter("tempo_receiver_refused_messages_total", tags));
     }
 
+    /** Counts the records of a Kafka receiver that were deleted from the topic unread. */
+    Counter deletedRecords() {
+        return Counter.builder("tempo_distributor_records_dropped_total")
+                .description("Records that Kafka deleted before a Kafka receiver had stored them")
+                .tag("reason", "deleted")
+                .register(registry);
+    }
+
     void ingress(TenantId tenant, int bytes) {
         of(tenant).ingressBytes.increment(bytes);
     }

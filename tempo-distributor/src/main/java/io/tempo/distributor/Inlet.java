@@ -1,6 +1,7 @@
 package io.tempo.distributor;
 
 import io.grpc.Status;
+import io.micrometer.core.instrument.Counter;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.RequestException;
@@ -90,6 +91,11 @@ final class Inlet {
     /** As {@link Distributor#allowance}. */
     long allowance(TenantId tenant) {
         return distributor.allowance(tenant);
+    }
+
+    /** As {@link Distributor#deletedRecords}. */
+    Counter deletedRecords() {
+        return distributor.deletedRecords();
     }
 
     /** Counts and logs a message that is refused before its spans can be counted. */

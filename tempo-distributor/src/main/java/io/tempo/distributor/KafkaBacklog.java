@@ -12,10 +12,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +50,7 @@ final class KafkaBacklog {
 
     private static final class Entry {
         final TopicPartition partition;
-        final long offset;
+        final TenantOffsets.Pending record;
         final WireFormat.OtlpRequest request;
 
         /**
@@ -60,9 +58,12 @@ final class KafkaBacklog {
          */
         Optional<Distributor.Push> push = Optional.empty();
 
-        Entry(TopicPartition partition, long offset, WireFormat.OtlpRequest request) {
+        Entry(
+                TopicPartition partition,
+                TenantOffsets.Pending record,
+                WireFormat.OtlpRequest request) {
             this.partition = partition;
-            this.offset = offset;
+            this.record = record;
             this.request = request;
         }
 
@@ -97,10 +98,10 @@ final class KafkaBacklog {
     void add(
             TenantId tenant,
             TopicPartition partition,
-            long offset,
+            TenantOffsets.Pending record,
             WireFormat.OtlpRequest request) {
         Queue queue = queues.computeIfAbsent(tenant, _ -> new Queue());
-        queue.entries.add(new Entry(partition, offset, request));
+        queue.entries.add(new Entry(partition, record, request));
         count(queue, queue.entries.getLast().heapBytes());
     }
 
@@ -140,19 +141,6 @@ final class KafkaBacklog {
         return isEmpty(tenant) || queues.get(tenant).bytes < MAX_BYTES - bytes;
     }
 
-    /** The offset of each tenant's first record that is not stored, by partition. */
-    Map<TopicPartition, Map<TenantId, Long>> firstOffsets() {
-        Map<TopicPartition, Map<TenantId, Long>> first = new HashMap<>();
-        queues.forEach(
-                (tenant, queue) -> {
-                    for (Entry entry : queue.entries) {
-                        first.computeIfAbsent(entry.partition, _ -> new HashMap<>())
-                                .merge(tenant, entry.offset, Math::min);
-                    }
-                });
-        return first;
-    }
-
     /** Stores as much as the distributor accepts now. */
     void store() {
         long deadline = nanoClock.getAsLong() + STORE_TIME.toNanos();
@@ -185,11 +173,18 @@ final class KafkaBacklog {
             if (!attempts.isEmpty() && (room < 0 || attempts.size() == CONCURRENT_RECORDS)) {
                 break;
             }
+            if (!entry.record.reserve()) {
+                break;
+            }
             attempts.put(
                     entry, CompletableFuture.supplyAsync(() -> attempt(tenant, entry), workers));
         }
+        if (attempts.isEmpty()) {
+            return false; // it waits for an earlier record of its stream, which has another tenant
+        }
         CompletableFuture.allOf(attempts.values().toArray(CompletableFuture<?>[]::new)).join();
         attempts.keySet().forEach(_ -> count(queue, -queue.entries.removeFirst().heapBytes()));
+        attempts.forEach((entry, done) -> entry.record.finish(done.join()));
         attempts.values().removeIf(CompletableFuture::join);
         for (Entry waiting : attempts.reversed().keySet()) {
             queue.entries.addFirst(waiting);

@@ -5,6 +5,7 @@ import static io.tempo.distributor.KafkaReceiverSettings.BROKER_TIME;
 import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
 
+import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.KafkaReceiverConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
@@ -19,7 +20,10 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.LogTruncationException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.slf4j.Logger;
@@ -29,6 +33,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -40,7 +46,8 @@ import java.util.function.LongSupplier;
  * Consumes topics whose records are messages of spans, as an OpenTelemetry Collector's Kafka
  * exporter writes them. Offsets are committed after the spans are stored, so a crash loses nothing,
  * and records that are read again are recognized as retries. A record that can never be stored is
- * skipped, counted and logged.
+ * skipped, counted and logged, and so are records that Kafka deletes before they are stored. A
+ * partition without a commit is read from its beginning; see {@link InitialOffsets}.
  *
  * <p>Records that a limit holds back wait in a {@link KafkaBacklog}. With one tenant, their
  * partition is paused; with several, the others read on ({@link TenantOffsets}). The consumer keeps
@@ -75,6 +82,12 @@ final class KafkaReceiver implements AutoCloseable {
     private final Inlet inlet;
     private final Executor workers;
     private final Environment environment;
+    private final InitialOffsets initialOffsets;
+    private final Counter deletedRecords;
+
+    /** An outage of the brokers can last longer than retries are recognized. */
+    private final Map<TopicPartition, FailedCommit> failedCommits = new HashMap<>();
+
     private final CountDownLatch stop = new CountDownLatch(1);
     private final Thread thread;
     private int failures;
@@ -103,6 +116,8 @@ final class KafkaReceiver implements AutoCloseable {
         this.inlet = inlet;
         this.workers = workers;
         this.environment = environment;
+        initialOffsets = new InitialOffsets(config.initialOffset());
+        deletedRecords = inlet.deletedRecords();
         thread = Thread.ofPlatform().name("kafka-receiver").daemon().unstarted(this::run);
     }
 
@@ -177,140 +192,228 @@ final class KafkaReceiver implements AutoCloseable {
         return environment.nanoClock().getAsLong();
     }
 
+    /** A commit that has failed, and the one that it was to replace. */
+    private record FailedCommit(OffsetAndMetadata previous, TenantCommit stored) {}
+
     /** The work of one consumer. */
     private final class Session implements ConsumerRebalanceListener {
 
         private final Consumer<byte[], byte[]> consumer;
-        private final KafkaBacklog backlog = new KafkaBacklog(inlet, workers, environment.nanoClock());
+        private final KafkaBacklog backlog =
+                new KafkaBacklog(inlet, workers, environment.nanoClock());
         private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
+
+        /** Lacks the new partitions whose beginning is still being looked up. */
         private final Map<TopicPartition, TenantOffsets> offsets = new HashMap<>();
 
-        /** The first check comes when the consumer has had time to join its group. */
-        private long topicCheckNanos = nanos() + BROKER_TIME.toNanos();
+        private long topicCheckNanos = nanos();
 
         Session(Consumer<byte[], byte[]> consumer) {
             this.consumer = consumer;
         }
 
         void consume() {
+            boolean isDue = nanos() - topicCheckNanos >= 0;
+            if (isDue || !initialOffsets.knowsTopics()) {
+                checkTopics(isDue);
+                topicCheckNanos =
+                        isDue ? nanos() + TOPIC_CHECK_INTERVAL.toNanos() : topicCheckNanos;
+            }
+            if (!initialOffsets.knowsTopics()) {
+                return;
+            }
+            poll();
+            consumer.assignment().forEach(this::notePosition);
+            backlog.store();
+            commit();
+            offsets.forEach(this::takeTurns);
+            Set<TopicPartition> paused = new HashSet<>();
+            offsets.forEach(
+                    (partition, positions) -> {
+                        if (backlog.isFull()
+                                || positions.isFull()
+                                || (tenants.isSingle() && positions.anyQueued())) {
+                            paused.add(partition);
+                        }
+                    });
+            consumer.pause(paused);
+            consumer.resume(Sets.difference(consumer.paused(), paused));
+        }
+
+        private void poll() {
             boolean idle =
                     backlog.isEmpty()
                             && offsets.values().stream().noneMatch(TenantOffsets::anyBehind);
-            consumer.poll(idle ? POLL_TIME : POLL_TIME_WITH_BACKLOG).forEach(this::add);
-            backlog.store();
-            Map<TopicPartition, Map<TenantId, Long>> waiting = backlog.firstOffsets();
-            commit(waiting);
-            offsets.keySet().forEach(this::takeTurns);
-            Set<TopicPartition> assigned = consumer.assignment();
-            Set<TopicPartition> paused =
-                    backlog.isFull()
-                            ? assigned
-                            : tenants.isSingle() ? waiting.keySet() : Set.of();
-            consumer.pause(paused);
-            consumer.resume(Sets.difference(consumer.paused(), paused));
-            if (nanos() - topicCheckNanos > 0) {
-                warnOfMissingTopics();
-                topicCheckNanos = nanos() + TOPIC_CHECK_INTERVAL.toNanos();
+            try {
+                consumer.poll(idle ? POLL_TIME : POLL_TIME_WITH_BACKLOG).forEach(this::add);
+            } catch (OffsetOutOfRangeException e) {
+                Map<TopicPartition, OffsetAndMetadata> diverging =
+                        e instanceof LogTruncationException truncation
+                                ? truncation.divergentOffsets()
+                                : Map.of();
+                e.offsetOutOfRangePartitions()
+                        .forEach((name, offset) -> recover(name, offset, diverging.get(name)));
             }
         }
 
         private void add(ConsumerRecord<byte[], byte[]> record) {
             TopicPartition partition = new TopicPartition(record.topic(), record.partition());
             byte[] value = record.value() == null ? new byte[0] : record.value();
-            TenantOffsets positions = offsets.get(partition);
-            // Problems of a record are reported once, although it may be read several times.
-            boolean report = positions.isNew(record.offset());
+            String header = KafkaTenants.header(record.headers());
+            Optional<TenantId> tenant = tenantOf(header);
+            boolean hasRoom = tenants.isSingle() || tenant.map(backlog::hasRoom).orElse(true);
+            Optional<TenantOffsets.Pending> taken =
+                    offsetsOf(partition, record.offset())
+                            .take(header, tenant, record.offset(), value.length, hasRoom);
+            if (taken.isEmpty()) {
+                return;
+            }
             try {
-                TenantId tenant = tenants.of(record.headers());
-                boolean hasRoom = tenants.isSingle() || backlog.hasRoom(tenant);
-                if (!positions.take(tenant, record.offset(), value.length, hasRoom)) {
-                    return;
-                }
-                report = true;
+                TenantId owner = tenant.orElseGet(() -> tenants.of(header)); // throws the reason
                 WireFormat.OtlpRequest request =
                         inlet.format().toOtlp(value, value.length, OtlpAssembler.Memory.UNLIMITED);
                 // Here the error can name the offset.
                 OtlpScanner.scan(request.bytes(), 0, request.length());
-                backlog.add(tenant, partition, record.offset(), request);
+                backlog.add(owner, partition, taken.get(), request);
             } catch (RequestException | OtlpException | IllegalArgumentException e) {
-                if (report) {
-                    inlet.refused(
-                            "skipped offset %d of %s: %s"
-                                    .formatted(record.offset(), partition, e.getMessage()));
-                }
-            }
-        }
-
-        /** Goes back for the records of tenants that were passed over, or on to new ones. */
-        private void takeTurns(TopicPartition partition) {
-            boolean atEnd =
-                    offsets.get(partition).anyBehind()
-                            && consumer.currentLag(partition).orElse(1) <= 0;
-            offsets.get(partition)
-                    .nextSeek(backlog::isEmpty, atEnd)
-                    .ifPresent(offset -> seek(partition, offset));
-        }
-
-        private void seek(TopicPartition partition, long offset) {
-            // Before the first record, the consumer would be reset and might skip to the end.
-            long first = consumer.beginningOffsets(Set.of(partition), BROKER_TIME).get(partition);
-            if (first > offset) {
+                taken.get().skip();
                 inlet.refused(
-                        "Kafka deleted offsets %d to %d of %s before all were stored; raise the topic's retention or the tenants' limits"
-                                .formatted(offset, first - 1, partition));
-            }
-            consumer.seek(partition, Math.max(first, offset));
-        }
-
-        /**
-         * Commits each partition up to its first waiting record. A new partition is committed
-         * without records too: with {@code initial_offset: latest}, a restart would otherwise skip
-         * the records that came in between.
-         */
-        private void commit(Map<TopicPartition, Map<TenantId, Long>> waiting) {
-            Map<TopicPartition, OffsetAndMetadata> changed = new HashMap<>();
-            for (TopicPartition partition : consumer.assignment()) {
-                Optional<Long> position = position(partition);
-                if (position.isPresent()) {
-                    offsets.get(partition).readUpTo(position.get());
-                    OffsetAndMetadata offset =
-                            offsets.get(partition)
-                                    .toCommit(waiting.getOrDefault(partition, Map.of()));
-                    if (!offset.equals(committed.get(partition))) {
-                        changed.put(partition, offset);
-                    }
-                }
-            }
-            if (!changed.isEmpty()) {
-                consumer.commitSync(changed, BROKER_TIME);
-                committed.putAll(changed);
-                failures = 0;
+                        "skipped offset %d of %s: %s"
+                                .formatted(record.offset(), partition, e.getMessage()));
             }
         }
 
-        /** Empty while it is being looked up; a partition without a leader delays no other. */
-        private Optional<Long> position(TopicPartition partition) {
+        private Optional<TenantId> tenantOf(String header) {
             try {
-                return Optional.of(consumer.position(partition, Duration.ZERO));
-            } catch (TimeoutException unknown) {
+                return Optional.of(tenants.of(header));
+            } catch (IllegalArgumentException reportedWhenTaken) {
                 return Optional.empty();
             }
         }
 
-        private void warnOfMissingTopics() {
+        /** The positions in a partition. A new partition begins at the consumer's position. */
+        private TenantOffsets offsetsOf(TopicPartition partition, long position) {
+            return offsets.computeIfAbsent(partition, _ -> positionsAt(TenantCommit.at(position)));
+        }
+
+        private TenantOffsets positionsAt(TenantCommit commit) {
+            return new TenantOffsets(tenants, environment.maxMetadataLength(), commit);
+        }
+
+        private void notePosition(TopicPartition partition) {
             try {
-                for (String topic : topics.missing(consumer, BROKER_TIME)) {
+                long position = consumer.position(partition, Duration.ZERO);
+                offsetsOf(partition, position).readUpTo(position);
+            } catch (TimeoutException unknown) {
+                // It is being looked up; a partition without a leader delays no other.
+            }
+        }
+
+        /** Goes back for the records of tenants that were passed over, or on to new ones. */
+        private void takeTurns(TopicPartition partition, TenantOffsets positions) {
+            boolean atEnd = positions.anyBehind() && consumer.currentLag(partition).orElse(1) <= 0;
+            positions
+                    .nextSeek(backlog::isEmpty, atEnd)
+                    .ifPresent(offset -> consumer.seek(partition, offset));
+        }
+
+        /**
+         * Reads on in a partition that does not have the consumer's position.
+         *
+         * @param diverging from where the log has other records than were read; null if unknown
+         */
+        private void recover(TopicPartition partition, long position, OffsetAndMetadata diverging) {
+            TenantOffsets positions = offsetsOf(partition, position);
+            long oldest = consumer.beginningOffsets(Set.of(partition), BROKER_TIME).get(partition);
+            if (position < oldest) {
+                long lostFrom = positions.skipTo(oldest);
+                consumer.seek(partition, positions.next());
+                reportDeleted(partition, lostFrom, oldest);
+                return;
+            }
+            long from = diverging == null ? oldest : diverging.offset();
+            log.error(
+                    "{}: {} does not continue at offset {}: the brokers have lost records, or the"
+                            + " topic was recreated. Reading from offset {}; any records that were"
+                            + " there before and were not stored are lost",
+                    key,
+                    partition,
+                    position,
+                    from);
+            backlog.remove(Set.of(partition));
+            resume(
+                    partition,
+                    diverging == null ? TenantCommit.at(from) : positions.stored().truncate(from));
+        }
+
+        private void reportDeleted(TopicPartition partition, long from, long oldest) {
+            if (from < oldest) {
+                deletedRecords.increment((double) (oldest - from));
+                log.error(
+                        "{}: data loss in {}: Kafka deleted {} records, offsets {} to {}, before"
+                            + " all of them were stored; resuming at the oldest retained record."
+                            + " Raise the topic's retention or the tenants' limits",
+                        key,
+                        partition,
+                        oldest - from,
+                        from,
+                        oldest - 1);
+            }
+        }
+
+        private void resume(TopicPartition partition, TenantCommit commit) {
+            offsets.put(partition, positionsAt(commit));
+            consumer.seek(partition, commit.next());
+        }
+
+        /** Commits what is stored. A new partition is committed without records too. */
+        private void commit() {
+            Map<TopicPartition, OffsetAndMetadata> changed = new HashMap<>();
+            offsets.forEach(
+                    (partition, positions) -> {
+                        OffsetAndMetadata offset = positions.toCommit();
+                        if (!offset.equals(committed.get(partition))) {
+                            changed.put(partition, offset);
+                        }
+                    });
+            if (changed.isEmpty()) {
+                return;
+            }
+            try {
+                consumer.commitSync(changed, BROKER_TIME);
+            } catch (KafkaException e) {
+                for (TopicPartition name :
+                        Sets.intersection(changed.keySet(), committed.keySet())) {
+                    failedCommits.put(
+                            name,
+                            new FailedCommit(committed.get(name), offsets.get(name).stored()));
+                }
+                throw e;
+            }
+            committed.putAll(changed);
+            failedCommits.keySet().removeAll(changed.keySet());
+            failures = 0;
+        }
+
+        private void checkTopics(boolean warn) {
+            try {
+                List<String> existing = topics.existing(consumer, BROKER_TIME);
+                initialOffsets.found(existing);
+                for (String topic : topics.missing(existing)) {
                     log.warn(
-                            "{}: the brokers have no topic {}; it is consumed once it exists",
+                            "{}: the brokers have no topic {}; it is consumed from its beginning"
+                                    + " once it exists",
                             key,
                             topic);
                 }
             } catch (TimeoutException e) {
-                log.warn(
-                        "{}: no answer from the brokers at {}, will retry: {}",
-                        key,
-                        settings.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG),
-                        environment.clients().explainTimeout(settings));
+                if (warn) {
+                    log.warn(
+                            "{}: no answer from the brokers at {}, will retry: {}",
+                            key,
+                            settings.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG),
+                            environment.clients().explainTimeout(settings));
+                }
             }
         }
 
@@ -323,13 +426,37 @@ final class KafkaReceiver implements AutoCloseable {
 
         @Override
         public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+            initialOffsets.commit(consumer);
             Map<TopicPartition, OffsetAndMetadata> commits =
                     consumer.committed(Set.copyOf(partitions), BROKER_TIME);
             for (TopicPartition partition : partitions) {
-                TenantOffsets positions =
-                        new TenantOffsets(tenants.mapping(), environment.maxMetadataLength(), commits.get(partition));
-                offsets.put(partition, positions);
-                positions.nextSeek(_ -> false, false).ifPresent(offset -> seek(partition, offset));
+                OffsetAndMetadata commit = commits.get(partition);
+                if (commit == null) {
+                    consumer.seekToBeginning(Set.of(partition));
+                } else {
+                    committed.put(partition, commit);
+                    resume(partition, storedOf(partition, commit));
+                }
+            }
+        }
+
+        private TenantCommit storedOf(TopicPartition partition, OffsetAndMetadata commit) {
+            FailedCommit failed = failedCommits.get(partition);
+            if (failed != null && failed.previous.equals(commit)) {
+                return failed.stored;
+            }
+            failedCommits.remove(partition);
+            try {
+                return TenantCommit.parse(commit, tenants.configured());
+            } catch (IllegalArgumentException e) {
+                log.warn(
+                        "{}: ignoring the metadata of offset {} of {}, so later records may be"
+                                + " stored twice: {}",
+                        key,
+                        commit.offset(),
+                        partition,
+                        e.getMessage());
+                return TenantCommit.at(commit.offset());
             }
         }
     }

@@ -37,7 +37,8 @@ final class KafkaReceiverSettings {
                 KafkaClientSettings.connection(config.brokers(), config.clientId(), BROKER_TIME);
         KafkaClientSettings.secure(settings, login(key, config.auth()), tls(key, config));
         KafkaClientSettings.setGroup(settings, config.groupId());
-        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, config.initialOffset());
+        // The consumer would also apply initial_offset when retention has deleted its position.
+        settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
         settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
         settings.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
         settings.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);

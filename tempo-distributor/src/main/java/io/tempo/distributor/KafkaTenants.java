@@ -2,8 +2,6 @@ package io.tempo.distributor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.base.Ascii;
-
 import io.tempo.core.config.KafkaReceiverConfig;
 import io.tempo.core.model.TenantId;
 
@@ -75,20 +73,16 @@ final class KafkaTenants {
         return use != HeaderUse.NAMES_THE_TENANT;
     }
 
-    /** Text that differs between configurations that give a record different tenants. */
-    String mapping() {
-        return "tenants="
-                + Ascii.toLowerCase(use.name())
-                + "/"
-                + configured.map(TenantId::value).orElse("");
+    /** The tenant of records without a header. */
+    Optional<TenantId> configured() {
+        return configured;
     }
 
     /**
-     * The tenant of a record with these headers.
-     *
-     * @throws IllegalArgumentException saying why it has none
+     * What the headers of a record say about its tenant, whatever the configuration is: the ID if
+     * they name a valid one, and "" if they name none.
      */
-    TenantId of(Headers headers) {
+    static String header(Headers headers) {
         List<String> named = new ArrayList<>();
         for (Header header : headers) {
             byte[] value = header.value();
@@ -96,14 +90,28 @@ final class KafkaTenants {
                 named.add(new String(value, UTF_8));
             }
         }
-        if (use == HeaderUse.IGNORED || named.isEmpty()) {
+        String all = String.join("|", named);
+        try {
+            return all.isEmpty() ? all : TenantId.parse(all).value();
+        } catch (IllegalArgumentException reportedByOf) {
+            return all;
+        }
+    }
+
+    /**
+     * The tenant of a record with this {@link #header}.
+     *
+     * @throws IllegalArgumentException saying why it has none
+     */
+    TenantId of(String header) {
+        if (use == HeaderUse.IGNORED || header.isEmpty()) {
             return configured.orElseThrow(
                     () ->
                             new IllegalArgumentException(
                                     "it has no header %s, and %s.tenant is not set"
                                             .formatted(HEADER, key)));
         }
-        TenantId tenant = TenantId.parse(String.join("|", named));
+        TenantId tenant = TenantId.parse(header);
         if (use == HeaderUse.MUST_AGREE && !configured.equals(Optional.of(tenant))) {
             throw new IllegalArgumentException(
                     "it names tenant %s, but the receiver writes to %s; set %s.tenant_from_header to true to follow the header, or to false to ignore it"

@@ -6,13 +6,10 @@ import io.tempo.core.config.KafkaReceiverConfig;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
-import org.apache.kafka.common.TopicPartition;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
@@ -75,37 +72,43 @@ final class KafkaTopics {
         return exclusions + ".*(?:" + topic + ").*";
     }
 
+    private Pattern all() {
+        return Pattern.compile(topics.stream().map(this::regex).collect(joining("|")));
+    }
+
     void subscribe(Consumer<?, ?> consumer, ConsumerRebalanceListener listener) {
         if (topics.stream().anyMatch(KafkaTopics::isPattern)) {
-            String any = topics.stream().map(this::regex).collect(joining("|"));
-            consumer.subscribe(Pattern.compile(any), listener);
+            consumer.subscribe(all(), listener);
         } else {
             consumer.subscribe(topics, listener);
         }
     }
 
     /**
-     * The names that no topic has, and the patterns that match none. The brokers are asked only
-     * about those of which the consumer has no partition.
+     * The names of the topics that exist.
      *
      * @throws org.apache.kafka.common.errors.TimeoutException if no broker answers
      */
-    List<String> missing(Consumer<?, ?> consumer, Duration timeout) {
-        Set<TopicPartition> assigned = consumer.assignment();
-        List<String> missing = new ArrayList<>();
-        for (String topic : topics) {
-            Pattern names = Pattern.compile(regex(topic));
-            if (assigned.stream().map(TopicPartition::topic).anyMatch(names.asMatchPredicate())) {
-                continue;
-            }
-            if (isPattern(topic)
-                    ? consumer.listTopics(timeout).keySet().stream()
-                            .noneMatch(names.asMatchPredicate())
-                    : consumer.partitionsFor(topic, timeout).isEmpty()) {
-                missing.add(topic);
-            }
+    List<String> existing(Consumer<?, ?> consumer, Duration timeout) {
+        if (topics.stream().anyMatch(KafkaTopics::isPattern)) {
+            return consumer.listTopics(timeout).keySet().stream()
+                    .filter(all().asMatchPredicate())
+                    .toList();
         }
-        return missing;
+        return topics.stream().filter(t -> !consumer.partitionsFor(t, timeout).isEmpty()).toList();
+    }
+
+    /**
+     * The names that none of the {@link #existing} topics has, and the patterns that match none.
+     */
+    List<String> missing(List<String> existing) {
+        return topics.stream()
+                .filter(
+                        topic ->
+                                existing.stream()
+                                        .noneMatch(
+                                                Pattern.compile(regex(topic)).asMatchPredicate()))
+                .toList();
     }
 
     @Override

@@ -4,122 +4,338 @@ import io.tempo.core.model.TenantId;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The read position of each tenant in one partition of a Kafka receiver, so that a throttled tenant
- * does not block the records behind its own.
+ * The read position of each {@linkplain TenantCommit stream} in one partition of a Kafka receiver,
+ * so that a throttled tenant does not block the records behind its own.
  *
- * <p>When a tenant's backlog is full, its records are passed over and the tenant is
+ * <p>When a tenant's backlog is full, its records are passed over and their stream is
  * <em>behind</em>. The consumer then alternates between reading new records and going back for
- * those. Each tenant gets each of its records once, in order. The positions are committed as the
- * offset's metadata; a consumer that ignores them reads some records again, and misses none. Not
- * thread-safe.
+ * those. Each record is handed out once, those of a stream in order.
+ *
+ * <p>No record is stored unless the commit can say so, whatever becomes of the others. The
+ * partition {@linkplain #isFull pauses} while the metadata has no room for another stream, and a
+ * record overtakes an earlier one of its stream only if it can {@linkplain Pending#reserve reserve}
+ * room. Not thread-safe.
  */
 final class TenantOffsets {
 
     /** The consumer reads so much at one place before it goes to the other. */
     private static final long TURN_BYTES = 8 << 20;
 
-    private static final String NEXT = " next=";
+    /** Records that overtake others may take this fraction of the metadata. */
+    private static final int OVERTAKING_DIVISOR = 4;
 
-    private final String mapping;
+    private static final long NONE = Long.MAX_VALUE;
+
+    private final KafkaTenants tenants;
     private final int maxMetadataLength;
+    private final int maxBytes;
 
-    /** The first offset that has never been read. */
+    /** The streams that have records which are not stored. */
+    private final Map<Integer, Stream> streams = new HashMap<>();
+
+    /** The streams for which the consumer has gone back, while their tenants have room. */
+    private final Set<Stream> catchingUp = new HashSet<>();
+
+    /** The streams of the configured tenant: without a header, and with its name. */
+    private final List<Integer> configuredStreams;
+
+    /** No later record of these is stored. */
+    private long configuredStoredUpTo = -1;
+
+    /** The first offset that has never been taken or passed over. */
     private long next;
 
-    /** For each tenant that is behind, the offset from which its records were passed over. */
-    private final Map<TenantId, Long> behind = new HashMap<>();
+    /** No stream waits from an earlier offset. */
+    private long base;
 
-    /** The tenants for which the consumer has gone back, while they have room. */
-    private final Set<TenantId> catchingUp = new HashSet<>();
+    /** The last record for which the metadata had no room. */
+    private long refused = -1;
+
+    /** Whether the consumer has read beyond that record, and has not sought since. */
+    private boolean overran;
+
+    /** The sum of all {@link Stream#overtakingBytes}. */
+    private int overtakingBytes;
 
     private boolean rereading;
     private long turnBytes;
 
-    /**
-     * Resumes at a commit. The consumer must not poll before it has followed {@link #nextSeek}.
-     *
-     * @param mapping identifies how records are mapped to tenants; positions that were committed
-     *     under another mapping are ignored
-     * @param committed null if there is none
-     */
-    TenantOffsets(String mapping, int maxMetadataLength, OffsetAndMetadata committed) {
-        this.maxMetadataLength = maxMetadataLength;
-        this.mapping = mapping;
-        if (committed != null && committed.metadata().startsWith(mapping + NEXT)) {
-            restore(committed.metadata().substring(mapping.length() + NEXT.length()));
-        }
-    }
+    private final class Stream {
+        final int id;
 
-    private void restore(String positions) {
-        try {
-            String[] words = positions.split("[ =]", -1);
-            Map<TenantId, Long> tenants = new HashMap<>();
-            for (int i = 1; i < words.length; i += 2) {
-                tenants.put(new TenantId(words[i]), Long.parseLong(words[i + 1]));
+        /** Its records in the backlog. */
+        final NavigableSet<Long> queued = new TreeSet<>();
+
+        /** Its stored records from {@link #first} on. */
+        final NavigableSet<Long> stored = new TreeSet<>();
+
+        /** The offset from which its records were passed over. */
+        long behind = NONE;
+
+        /** Of the record that was read last. */
+        Optional<TenantId> tenant;
+
+        /** Whether all its records are known to have that tenant. */
+        boolean hasOneTenant = true;
+
+        /** The metadata that {@link #stored} takes, and that attempts have reserved. */
+        int overtakingBytes;
+
+        int attempts;
+
+        /** The last offset that these attempts have reserved. */
+        Optional<Long> reserved = Optional.empty();
+
+        Stream(int id, Optional<TenantId> tenant) {
+            this.id = id;
+            this.tenant = tenant;
+        }
+
+        long first() {
+            return queued.isEmpty() ? behind : queued.first();
+        }
+
+        void charge(int bytes) {
+            overtakingBytes += bytes;
+            TenantOffsets.this.overtakingBytes += bytes;
+        }
+
+        /** Releases what it no longer needs of the metadata. */
+        void settle() {
+            stored.headSet(first()).clear();
+            charge(-overtakingBytes);
+            Optional<Long> previous = Optional.empty();
+            for (long offset : stored) {
+                charge(TenantCommit.storedBytes(first(), previous, offset));
+                previous = Optional.of(offset);
             }
-            next = Long.parseLong(words[0]);
-            behind.putAll(tenants);
-            rereading = true;
-        } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
-            // Reading everything from the committed offset is always safe.
+            reserved = Optional.empty();
+            if (first() == NONE) {
+                streams.remove(id);
+            }
         }
     }
 
-    /** Whether a record is read for the first time. */
-    boolean isNew(long offset) {
-        return !rereading || offset >= next;
+    /** A record that was taken, and is not stored yet. */
+    final class Pending {
+        private final Stream stream;
+        private final long offset;
+
+        private Pending(Stream stream, long offset) {
+            this.stream = stream;
+            this.offset = offset;
+        }
+
+        /**
+         * Begins an attempt to store the record, unless the commit might be unable to describe its
+         * outcome. The first record of a stream may always be stored. Attempts that run together
+         * begin in the order of their records, and all before the first one {@linkplain #finish
+         * finishes}.
+         */
+        boolean reserve() {
+            if (offset != stream.first()) {
+                int bytes = TenantCommit.storedBytes(stream.first(), stream.reserved, offset);
+                if (overtakingBytes + bytes > maxBytes / OVERTAKING_DIVISOR
+                        || bytesOf(streams.size(), next) + bytes > maxBytes) {
+                    return false;
+                }
+                stream.charge(bytes);
+                stream.reserved = Optional.of(offset);
+            }
+            stream.attempts++;
+            return true;
+        }
+
+        /** Ends an attempt; {@code done} unless the record must be attempted again. */
+        void finish(boolean done) {
+            if (done) {
+                stream.queued.remove(offset);
+                stream.stored.add(offset);
+                if (configuredStreams.contains(stream.id)) {
+                    configuredStoredUpTo = Math.max(configuredStoredUpTo, offset);
+                }
+            }
+            if (--stream.attempts == 0) {
+                stream.settle();
+            }
+        }
+
+        /** Drops a record that can never be stored. It does no harm if it is read again. */
+        void skip() {
+            stream.queued.remove(offset);
+            stream.settle();
+        }
+    }
+
+    /**
+     * Resumes at a commit. The consumer must read on at its {@link TenantCommit#next}.
+     *
+     * @param maxMetadataLength of a commit, in characters
+     */
+    TenantOffsets(KafkaTenants tenants, int maxMetadataLength, TenantCommit commit) {
+        this.tenants = tenants;
+        this.maxMetadataLength = maxMetadataLength;
+        maxBytes = TenantCommit.bytesIn(maxMetadataLength);
+        next = commit.next();
+        base = commit.offset();
+        commit.waiting()
+                .forEach(
+                        (id, waiting) -> {
+                            Stream stream = new Stream(id, waiting.tenant());
+                            stream.hasOneTenant = waiting.tenant().isPresent();
+                            stream.behind = waiting.first();
+                            stream.stored.addAll(waiting.stored());
+                            streams.put(id, stream);
+                            stream.settle();
+                        });
+        configuredStreams =
+                tenants.configured().stream()
+                        .flatMap(tenant -> List.of("", tenant.value()).stream())
+                        .map(TenantCommit::streamOf)
+                        .toList();
+        for (int id : configuredStreams) {
+            Stream stream = streams.get(id);
+            long end = stream == null || !stream.stored.isEmpty() ? next : stream.first();
+            configuredStoredUpTo = Math.max(configuredStoredUpTo, end - 1);
+        }
+    }
+
+    /** The most metadata that so many streams take if records before {@code end} are read. */
+    private long bytesOf(int streamCount, long end) {
+        return (long) streamCount * TenantCommit.streamBytes(end - base) + overtakingBytes;
+    }
+
+    private boolean hasRoomFor(long offset) {
+        return streams.isEmpty() || bytesOf(streams.size() + 1, offset + 1) <= maxBytes;
+    }
+
+    /** Whether the consumer must pause, because the commit has no room for new records. */
+    boolean isFull() {
+        return !rereading && !hasRoomFor(Math.max(next, refused));
     }
 
     /**
      * Decides on a record that was read.
      *
+     * @param header as {@link KafkaTenants#header}
+     * @param tenant empty if it has none
      * @param hasRoom whether the tenant's backlog can take it
-     * @return whether the record goes into the backlog now
+     * @return the record, if it goes into the backlog now
      */
-    boolean take(TenantId tenant, long offset, int bytes, boolean hasRoom) {
+    Optional<Pending> take(
+            String header, Optional<TenantId> tenant, long offset, int bytes, boolean hasRoom) {
         turnBytes += bytes;
-        if (!rereading) {
-            readUpTo(offset);
-            next = offset + 1;
-            if (!hasRoom) {
-                behind.putIfAbsent(tenant, offset);
-            }
-            return !behind.containsKey(tenant);
+        int id = TenantCommit.streamOf(header);
+        if (rereading ? offset >= next : !advanceOver(offset)) {
+            return Optional.empty();
         }
-        if (offset >= next || !catchingUp.contains(tenant) || offset < behind.get(tenant)) {
+        Stream stream =
+                rereading
+                        ? streams.get(id)
+                        : streams.computeIfAbsent(id, _ -> new Stream(id, tenant));
+        if (stream == null) {
+            return Optional.empty();
+        }
+        stream.hasOneTenant &= stream.tenant.equals(tenant);
+        stream.tenant = tenant;
+        if (!(rereading ? takeAgain(stream, offset, hasRoom) : takeNew(stream, offset, hasRoom))) {
+            return Optional.empty();
+        }
+        stream.queued.add(offset);
+        return Optional.of(new Pending(stream, offset));
+    }
+
+    private boolean advanceOver(long offset) {
+        if (!overran && !hasRoomFor(offset)) {
+            overran = true;
+            refused = offset;
+        }
+        if (!overran) {
+            base = streams.isEmpty() ? offset : base;
+            next = offset + 1;
+        }
+        return !overran;
+    }
+
+    private static boolean takeNew(Stream stream, long offset, boolean hasRoom) {
+        if (!hasRoom) {
+            stream.behind = Math.min(stream.behind, offset);
+        }
+        return stream.behind == NONE;
+    }
+
+    private boolean takeAgain(Stream stream, long offset, boolean hasRoom) {
+        if (!catchingUp.contains(stream) || offset < stream.behind) {
             return false;
         }
-        behind.put(tenant, hasRoom ? offset + 1 : offset);
-        if (!hasRoom) {
-            catchingUp.remove(tenant);
+        boolean isStored = stream.stored.contains(offset);
+        if (!isStored && !hasRoom) {
+            stream.behind = offset;
+            catchingUp.remove(stream);
+            return false;
         }
-        return hasRoom;
+        stream.behind = offset + 1;
+        return !isStored;
     }
 
     /** Notes the consumer's position after its records were offered to {@link #take}. */
     void readUpTo(long position) {
         if (!rereading) {
-            if (position < next) {
-                // The log was truncated: later offsets now belong to other records.
-                behind.values().removeIf(offset -> offset >= position);
+            // Offsets that have no record, such as those of transaction markers.
+            if (!overran && position > next && hasRoomFor(position - 1)) {
+                next = position;
             }
-            next = position;
-        } else if (position >= next) {
-            behind.keySet().removeAll(catchingUp);
-            catchingUp.clear();
-        } else {
-            catchingUp.forEach(tenant -> behind.merge(tenant, position, Math::max));
+            return;
         }
+        for (Stream stream : catchingUp) {
+            stream.behind = position >= next ? NONE : Math.max(stream.behind, position);
+            stream.settle();
+        }
+        if (position >= next) {
+            catchingUp.clear();
+        }
+    }
+
+    /**
+     * Gives up the records that Kafka has deleted, except those in the backlog. The consumer must
+     * then seek to {@link #next}.
+     *
+     * @param oldest the first offset that Kafka has
+     * @return the first offset that was given up; {@code oldest} or more if there is none
+     */
+    long skipTo(long oldest) {
+        long lostFrom = next;
+        for (Stream stream : List.copyOf(streams.values())) {
+            lostFrom = Math.min(lostFrom, stream.behind);
+            if (stream.behind < oldest) {
+                stream.behind = oldest >= next ? NONE : oldest;
+                stream.settle();
+            }
+        }
+        next = Math.max(next, oldest);
+        catchingUp.clear();
+        rereading = false;
+        overran = false;
+        return lostFrom;
+    }
+
+    /** The offset of the first new record. */
+    long next() {
+        return next;
     }
 
     /**
@@ -137,40 +353,64 @@ final class TenantOffsets {
             catchingUp.clear();
             return beginTurn(next, false);
         }
-        if (turnIsOver || atEnd) {
-            behind.keySet().stream().filter(isDrained).forEach(catchingUp::add);
+        if (turnIsOver || atEnd || isFull()) {
+            for (Stream stream : streams.values()) {
+                if (stream.behind != NONE && stream.tenant.map(isDrained::test).orElse(true)) {
+                    catchingUp.add(stream);
+                }
+            }
         }
-        return catchingUp.isEmpty()
-                ? OptionalLong.empty()
-                : beginTurn(catchingUp.stream().mapToLong(behind::get).min().orElseThrow(), true);
+        if (catchingUp.isEmpty()) {
+            return overran ? beginTurn(next, false) : OptionalLong.empty();
+        }
+        return beginTurn(catchingUp.stream().mapToLong(s -> s.behind).min().orElseThrow(), true);
     }
 
     private OptionalLong beginTurn(long offset, boolean back) {
         rereading = back;
+        overran = false;
         turnBytes = 0;
         return OptionalLong.of(offset);
     }
 
-    /** Whether a tenant has records that were passed over. */
+    /** Whether a stream has records that were passed over. */
     boolean anyBehind() {
-        return !behind.isEmpty();
+        return streams.values().stream().anyMatch(stream -> stream.behind != NONE);
     }
 
-    /**
-     * What to commit: the first record that is not stored, and the position of each tenant.
-     *
-     * @param queued the offset of each tenant's first record in the backlog
-     */
-    OffsetAndMetadata toCommit(Map<TenantId, Long> queued) {
-        Map<TenantId, Long> unstored = new TreeMap<>(behind);
-        queued.forEach((tenant, offset) -> unstored.merge(tenant, offset, Math::min));
-        if (unstored.isEmpty()) {
+    /** Whether a record is in the backlog. */
+    boolean anyQueued() {
+        return streams.values().stream().anyMatch(stream -> !stream.queued.isEmpty());
+    }
+
+    /** Which records are stored. */
+    TenantCommit stored() {
+        SortedMap<Integer, TenantCommit.Waiting> waiting = new TreeMap<>();
+        for (Stream stream : streams.values()) {
+            waiting.put(
+                    stream.id,
+                    new TenantCommit.Waiting(
+                            stream.first(),
+                            List.copyOf(stream.stored.tailSet(stream.first())),
+                            stream.tenant.filter(_ -> stream.hasOneTenant)));
+        }
+        return new TenantCommit(next, waiting);
+    }
+
+    /** What to commit. The text form is preferred, so that a downgrade repeats no record. */
+    OffsetAndMetadata toCommit() {
+        TenantCommit commit = stored();
+        base = commit.offset();
+        if (streams.isEmpty()) {
             return new OffsetAndMetadata(next);
         }
-        StringBuilder metadata = new StringBuilder(mapping + NEXT + next);
-        unstored.forEach((tenant, offset) -> metadata.append(" " + tenant.value() + "=" + offset));
-        return new OffsetAndMetadata(
-                Math.min(next, Collections.min(unstored.values())),
-                metadata.length() <= maxMetadataLength ? metadata.toString() : "");
+        boolean hasOnePosition =
+                configuredStreams.stream()
+                        .filter(streams::containsKey)
+                        .allMatch(id -> streams.get(id).first() > configuredStoredUpTo);
+        return commit.toText(tenants.configured())
+                .filter(_ -> hasOnePosition && !tenants.isSingle())
+                .filter(text -> text.metadata().length() <= maxMetadataLength)
+                .orElseGet(commit::toBinary);
     }
 }

@@ -45,9 +45,10 @@ class KafkaReceiverConfigTest {
             headers.add("x-scope-orgid", tenant.getBytes(UTF_8));
         }
         if (expected.contains(" ")) {
-            assertThatThrownBy(() -> tenants.of(headers)).hasMessageStartingWith(expected);
+            assertThatThrownBy(() -> tenants.of(KafkaTenants.header(headers)))
+                    .hasMessageStartingWith(expected);
         } else {
-            assertThat(tenants.of(headers)).hasToString(expected);
+            assertThat(tenants.of(KafkaTenants.header(headers))).hasToString(expected);
         }
     }
 

@@ -55,6 +55,7 @@ final class MonitoringTest {
     private static final Set<String> ABSENT =
             Set.of(
                     "tempo_disk_used_ratio",
+                    "tempo_distributor_records_dropped_total",
                     "tempodb_blocklist_poll_errors_total",
                     "tempo_auth_tokens_last_reload_successful");
 

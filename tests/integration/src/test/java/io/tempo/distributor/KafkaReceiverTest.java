@@ -13,12 +13,15 @@ import io.tempo.core.testing.KafkaBroker;
 import io.tempo.core.testing.SharedBroker;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -201,6 +204,36 @@ class KafkaReceiverTest {
         }
     }
 
+    @Test
+    void noRetainedRecordIsSkippedAfterADeletionOrInANewPartition() throws Exception {
+        String topic = "overtaken";
+        String yaml =
+                "distributor: {receivers: {kafka: {brokers: ['%s'], group_id: %s, topic: %s}}}"
+                        .formatted(broker.address(), topic, topic);
+        try (Admin admin = broker.admin()) {
+            create(admin, 1, topic);
+            send(List.of(record(topic, 0, null, 100)));
+            try (TestReceivers receivers = new TestReceivers(yaml)) {
+                Eventually.until(
+                        "the group begins at the end",
+                        () -> committed(admin, topic).equals(Map.of("overtaken-0", 1L)));
+                assertThat(receivers.sink.spans()).isZero();
+            }
+            send(Collections.nCopies(7, record(topic, 0, null, 1)));
+            TopicPartition first = new TopicPartition(topic, 0);
+            admin.deleteRecords(Map.of(first, RecordsToDelete.beforeOffset(5))).all().get();
+            admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(2))).all().get();
+            send(List.of(record(topic, 1, null, 10)));
+
+            try (TestReceivers receivers = new TestReceivers(yaml)) {
+                Map<String, Long> all = Map.of("overtaken-0", 8L, "overtaken-1", 1L);
+                Eventually.until("all is committed", () -> committed(admin, topic).equals(all));
+                assertThat(receivers.sink.spans()).isEqualTo(3 + 10);
+                assertThat(receivers.count("tempo_distributor_records_dropped_total")).isEqualTo(4);
+            }
+        }
+    }
+
     private TestReceivers startWith(Admin admin, String topic) throws Exception {
         create(admin, 2, topic);
         return start(topic, "topic: " + topic);
@@ -220,7 +253,10 @@ class KafkaReceiverTest {
             Eventually.passes(
                     "the broker knows its new topic",
                     () ->
-                            assertThat(topics.missing(consumer, Duration.ofMinutes(1)))
+                            assertThat(
+                                            topics.missing(
+                                                    topics.existing(
+                                                            consumer, Duration.ofMinutes(1))))
                                     .containsExactly("not-there", "^nowhere"));
         }
     }

@@ -3,12 +3,16 @@ package io.tempo.distributor;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
+import io.tempo.core.ingest.IngestBackpressureException;
+import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.distributor.format.FlatSpan;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.TopicPartition;
@@ -20,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 
 /**
  * Kafka receivers on a simulated Kafka, in front of one sink that recognizes no retries. Each
@@ -36,13 +41,16 @@ final class ReceiverKit {
     /** The numbers of all records that were sent. */
     final List<Integer> sent = new ArrayList<>();
 
+    /** Tells the records that the sink refuses for now, by their numbers. */
+    IntPredicate refused = _ -> false;
+
     int maxMetadataLength = SteppedKafkaReceiver.MAX_METADATA_LENGTH;
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     private final Distributor distributor =
             SteppedKafkaReceiver.distributor(
                     kafka,
-                    sink,
+                    this::push,
                     _ -> new IngestionLimits(1 << 30, 1 << 30, true, 2048, 1),
                     registry);
     private final Producer<byte[], byte[]> producer =
@@ -52,6 +60,17 @@ final class ReceiverKit {
                             "key.serializer", ByteArraySerializer.class,
                             "value.serializer", ByteArraySerializer.class));
     private int receivers;
+
+    private PushResult push(TenantId tenant, SpanBatch batch) throws IngestBackpressureException {
+        if (refused.test(numberOf(batch))) {
+            throw new IngestBackpressureException("not now", Duration.ZERO);
+        }
+        return sink.push(tenant, batch);
+    }
+
+    private static int numberOf(SpanBatch batch) {
+        return Integer.parseInt(FlatSpan.of(batch).getFirst().span().getName());
+    }
 
     void create(String topic, int partitions) throws Exception {
         admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1))).all().get();
@@ -78,6 +97,27 @@ final class ReceiverKit {
         return number;
     }
 
+    /** Sends records, and returns their numbers. */
+    List<Integer> send(String topic, int partition, TenantId tenant, int count) throws Exception {
+        List<Integer> numbers = new ArrayList<>();
+        while (numbers.size() < count) {
+            numbers.add(send(topic, partition, tenant));
+        }
+        return numbers;
+    }
+
+    /** Deletes records as the topic's retention does. */
+    void deleteBefore(String topic, int partition, long offset) throws Exception {
+        TopicPartition name = new TopicPartition(topic, partition);
+        admin.deleteRecords(Map.of(name, RecordsToDelete.beforeOffset(offset))).all().get();
+    }
+
+    /** Commits for the group, which must have no member. */
+    void commit(String topic, int partition, OffsetAndMetadata offset) throws Exception {
+        TopicPartition name = new TopicPartition(topic, partition);
+        admin.alterConsumerGroupOffsets(GROUP, Map.of(name, offset)).all().get();
+    }
+
     /** Steps the receivers in turn for so long. */
     void run(Duration time, SteppedKafkaReceiver... running) {
         Instant end = kafka.clock().instant().plus(time);
@@ -85,17 +125,13 @@ final class ReceiverKit {
             for (SteppedKafkaReceiver receiver : running) {
                 receiver.step();
             }
-            kafka.advance(Duration.ofMillis(100));
+            kafka.advance(Duration.ofMillis(400));
         }
     }
 
     /** The numbers of the stored records in ascending order, as often as each was stored. */
     List<Integer> stored() {
-        return sink.pushes.stream()
-                .flatMap(push -> FlatSpan.of(push.batch()).stream())
-                .map(flat -> Integer.valueOf(flat.span().getName()))
-                .sorted()
-                .toList();
+        return sink.pushes.stream().map(push -> numberOf(push.batch())).sorted().toList();
     }
 
     /** Null if there is no commit. */

@@ -86,12 +86,18 @@ public final class SteppedKafkaReceiver {
         return () -> TimeUnit.MILLISECONDS.toNanos(kafka.clock().millis());
     }
 
-    /** A record as a Collector's Kafka exporter writes it, with an encoded OTLP request. */
+    /**
+     * A record as a Collector's Kafka exporter writes it, with an encoded OTLP request.
+     *
+     * @param tenant null for a record without the header
+     */
     public static ProducerRecord<byte[], byte[]> record(
             String topic, int partition, TenantId tenant, byte[] request) {
         ProducerRecord<byte[], byte[]> record =
                 new ProducerRecord<>(topic, partition, null, request);
-        record.headers().add("X-Scope-OrgID", tenant.value().getBytes(UTF_8));
+        if (tenant != null) {
+            record.headers().add("X-Scope-OrgID", tenant.value().getBytes(UTF_8));
+        }
         return record;
     }
 

@@ -41,6 +41,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 
 /** Members that join and leave consumer groups, and their commits. */
 abstract class GroupContract extends KafkaContract {
@@ -79,6 +80,11 @@ abstract class GroupContract extends KafkaContract {
         Member(Object... settings) {
             consumer = consumer(settings);
             consumer.subscribe(List.of(topic), this);
+        }
+
+        Member(Pattern topics, Object[] settings) {
+            consumer = consumer(settings);
+            consumer.subscribe(topics, this);
         }
 
         private void tell(String what, Collection<TopicPartition> partitions) {
@@ -140,6 +146,10 @@ abstract class GroupContract extends KafkaContract {
     }
 
     private Member member(Class<?> assignor, Object... more) {
+        return new Member(groupSettings(assignor, more));
+    }
+
+    private Object[] groupSettings(Class<?> assignor, Object... more) {
         List<Object> settings =
                 new ArrayList<>(
                         List.of(
@@ -152,7 +162,7 @@ abstract class GroupContract extends KafkaContract {
                                 "metadata.max.age.ms",
                                 100));
         settings.addAll(List.of(more));
-        return new Member(settings.toArray());
+        return settings.toArray();
     }
 
     private static Object[] instance(String name) {
@@ -228,6 +238,37 @@ abstract class GroupContract extends KafkaContract {
         pollUntilShared(0, member);
         assertThat(member.told)
                 .containsSubsequence("assigned[0]", "assigned[1, 2]", "revoked[0, 1, 2]");
+    }
+
+    @Test
+    void aPatternSubscribesToTopicsThatAreCreatedLater() throws Exception {
+        Member member =
+                new Member(Pattern.compile(topic + ".*"), groupSettings(RangeAssignor.class));
+        assertThat(member.consumer.listTopics(Duration.ofMinutes(1))).doesNotContainKey(topic);
+        pollUntil(() -> !member.told.isEmpty(), member);
+        create(2);
+        pollUntilShared(2, member);
+        assertThat(member.consumer.listTopics(Duration.ofMinutes(1)).get(topic)).hasSize(2);
+    }
+
+    @Test
+    void aMemberMayCommitThePartitionsOfOthers() throws Exception {
+        create(2);
+        Member first = member(RangeAssignor.class);
+        Member second = member(RangeAssignor.class);
+        pollUntilShared(1, first, second);
+        Member other = first.partitions().contains(0) ? second : first;
+        pollUntil(() -> other.commits(5), first, second);
+        assertThat(committed()).containsEntry(partition(0), new OffsetAndMetadata(5));
+    }
+
+    @Test
+    void theLagIsKnownAfterAFetch() throws Exception {
+        create(1);
+        writeBatches(System.currentTimeMillis(), 1, 5);
+        Member member = member(RangeAssignor.class, "max.poll.records", 2);
+        read(member.consumer, 2);
+        assertThat(member.consumer.currentLag(partition(0))).hasValue(3);
     }
 
     @Test

@@ -15,7 +15,6 @@ import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * A consumer's group membership. It advances step by step during polls, and never blocks.
@@ -33,10 +33,14 @@ final class Membership {
     private final Cluster cluster;
     private final ConsumerSettings settings;
     private final FetchPositions positions;
-    private final Set<String> topics;
+    private final Supplier<Set<String>> subscribed;
     private final ConsumerRebalanceListener listener;
     private final Runnable autoCommit;
     private final boolean cooperative;
+
+    /** Those with which it has joined last. */
+    private Set<String> topics;
+
     private String memberId = "";
     private int generation = ConsumerSettings.NO_GENERATION;
     private boolean rejoin = true;
@@ -55,19 +59,21 @@ final class Membership {
     private boolean gone;
 
     /**
+     * @param subscribed gives the topics, which change if they are given by a pattern
      * @param autoCommit is done before partitions are given away
      */
     Membership(
             Cluster cluster,
             ConsumerSettings settings,
             FetchPositions positions,
-            Collection<String> topics,
+            Supplier<Set<String>> subscribed,
             ConsumerRebalanceListener listener,
             Runnable autoCommit) {
         this.cluster = cluster;
         this.settings = settings;
         this.positions = positions;
-        this.topics = Set.copyOf(topics);
+        this.subscribed = subscribed;
+        this.topics = cluster.time.locked(subscribed);
         this.listener = listener;
         this.autoCommit = autoCommit;
         this.cooperative =
@@ -132,6 +138,7 @@ final class Membership {
     private void heartbeat() {
         try {
             group().heartbeat(memberId, settings.instance(), generation);
+            rejoin |= !topics.equals(subscribed.get());
             rejoin |= sharedOut != null && !sharedOut.equals(partitionCounts());
         } catch (RebalanceInProgressException e) {
             rejoin = true;
@@ -161,6 +168,7 @@ final class Membership {
     }
 
     private ConsumerGroup.Join joining() {
+        topics = subscribed.get();
         Map<String, Subscription> subscriptions = new LinkedHashMap<>();
         for (ConsumerPartitionAssignor assignor : settings.assignors()) {
             subscriptions.put(

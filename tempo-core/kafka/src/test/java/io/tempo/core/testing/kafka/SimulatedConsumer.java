@@ -31,6 +31,8 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Implements the supported methods of Kafka's consumer; {@link ClientProxy} calls them. */
 final class SimulatedConsumer implements SimulatedClient {
@@ -124,6 +126,20 @@ final class SimulatedConsumer implements SimulatedClient {
     }
 
     public void subscribe(Collection<String> topics, ConsumerRebalanceListener listener) {
+        Set<String> named = Set.copyOf(topics);
+        join(() -> named, listener);
+    }
+
+    public void subscribe(Pattern pattern, ConsumerRebalanceListener listener) {
+        join(
+                () ->
+                        cluster.metadata().topics().stream()
+                                .filter(pattern.asMatchPredicate())
+                                .collect(Collectors.toSet()),
+                listener);
+    }
+
+    private void join(Supplier<Set<String>> topics, ConsumerRebalanceListener listener) {
         if (settings.group() == null) {
             throw new InvalidGroupIdException("a consumer that subscribes needs a group.id");
         }
@@ -401,6 +417,14 @@ final class SimulatedConsumer implements SimulatedClient {
                     }
                     return known.get(topic);
                 });
+    }
+
+    public Map<String, List<PartitionInfo>> listTopics(Duration most) {
+        return ask(
+                most,
+                () ->
+                        cluster.topics().keySet().stream()
+                                .collect(Collectors.toMap(topic -> topic, this::describe)));
     }
 
     private List<PartitionInfo> describe(String topic) {
