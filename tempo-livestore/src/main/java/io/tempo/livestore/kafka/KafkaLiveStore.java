@@ -84,6 +84,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private final MultiGauge unstoredGauge;
     private final UnreadableRecords unreadable;
     private final Counter unreadableBatches;
+    private final Counter deletedRecords;
     private final Counter repeatedRecords;
     private final Clock clock;
     private final Map<Integer, OwnedPartition> partitions = new ConcurrentHashMap<>();
@@ -146,6 +147,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
                         dropped(registry, "decoding_failed"), dropped(registry, "invalid_tenant"));
         this.repeatedRecords = RepeatedRecords.counter(registry);
         this.unreadableBatches = dropped(registry, "unreadable_batch");
+        this.deletedRecords = dropped(registry, "deleted");
         this.thread = new SpanLogThread("live-store-poll", settings.kafka(), admin, new Work());
         this.upkeep =
                 new PeriodicTask(
@@ -258,7 +260,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         public void run(SpanLogTopic topic) throws InterruptedException {
             watch.forgetFormerAddress();
             LogConsumer consumer =
-                    new LogConsumer(settings, stores, watch, unreadable, repeatedRecords, takers, clock, partitions);
+                    new LogConsumer(settings, stores, watch, unreadable, repeatedRecords, deletedRecords, takers, clock, partitions);
             SpanLogReader mine =
                     new SpanLogReader(
                             settings.kafka(),

@@ -42,6 +42,7 @@ final class LogConsumer implements SpanLogListener {
     private final LogWatch watch;
     private final UnreadableRecords unreadable;
     private final Counter repeatedRecords;
+    private final Counter deletedRecords;
     private final Executor threads;
     private final Clock clock;
 
@@ -57,6 +58,7 @@ final class LogConsumer implements SpanLogListener {
             LogWatch watch,
             UnreadableRecords unreadable,
             Counter repeatedRecords,
+            Counter deletedRecords,
             Executor threads,
             Clock clock,
             Map<Integer, OwnedPartition> partitions) {
@@ -65,6 +67,7 @@ final class LogConsumer implements SpanLogListener {
         this.watch = watch;
         this.unreadable = unreadable;
         this.repeatedRecords = repeatedRecords;
+        this.deletedRecords = deletedRecords;
         this.threads = threads;
         this.clock = clock;
         this.partitions = partitions;
@@ -97,7 +100,7 @@ final class LogConsumer implements SpanLogListener {
         try {
             reader.poll(isTaking() ? POLL_WHILE_TAKING : POLL);
         } catch (OffsetOutOfRangeException e) {
-            e.offsetOutOfRangePartitions().forEach(LogConsumer::warn);
+            e.offsetOutOfRangePartitions().forEach((name, offset) -> warn(reader, name, offset));
             reader.beginAnew(e.partitions());
         }
         for (OwnedPartition partition : partitions.values()) {
@@ -106,12 +109,17 @@ final class LogConsumer implements SpanLogListener {
         }
     }
 
-    private static void warn(TopicPartition partition, long offset) {
+    private void warn(SpanLogReader reader, TopicPartition partition, long offset) {
         LOG.warn(
                 "{} has no offset {}: the topic's retention is too short, or records were lost."
                         + " Reading the partition again",
                 partition,
                 offset);
+        try {
+            reader.reportDeleted(partition, offset, deletedRecords);
+        } catch (RetriableException e) {
+            LOG.warn("Cannot count the deleted records of {}: {}", partition, e.toString());
+        }
     }
 
     private boolean isTaking() {

@@ -157,6 +157,7 @@ class RandomSchedulesTest {
                             watch,
                             new UnreadableRecords(registry.counter("a"), registry.counter("b")),
                             registry.counter("repeated"),
+                            registry.counter("deleted"),
                             Runnable::run,
                             kafka.clock(),
                             partitions);

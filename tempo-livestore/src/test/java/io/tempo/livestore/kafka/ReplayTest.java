@@ -149,6 +149,11 @@ class ReplayTest {
                     () -> position(store) == 101 && KafkaKit.isCurrent(store, 0));
             kit.awaitAll(store, 0);
             assertThat(
+                            kit.registry(store)
+                                    .counter("tempo_live_store_records_dropped_total", "reason", "deleted")
+                                    .count())
+                    .isBetween(1.0, 99.0);
+            assertThat(
                             spans(
                                     store,
                                     0,

@@ -47,7 +47,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * one partition, so the client and server spans of a request reach the same generator.
  *
  * <p>A partition is read from the group's committed offset. Spans that are too old for metrics are
- * skipped with a seek. The records of a poll are processed in parallel, by partition. Thread-safe.
+ * skipped with a seek, which is logged and counted. The records of a poll are processed in
+ * parallel, by partition. Thread-safe.
  */
 public final class LogReader implements AutoCloseable {
 
@@ -67,6 +68,8 @@ public final class LogReader implements AutoCloseable {
     private final SpanLogThread thread;
     private final UnreadableRecords unreadableRecords;
     private final Counter unreadableBatches;
+    private final Counter deletedRecords;
+    private final Counter oldRecords;
     private final PartitionLag lag;
     private final CompletableFuture<String> failure = new CompletableFuture<>();
 
@@ -83,6 +86,9 @@ public final class LogReader implements AutoCloseable {
          * Earlier spans are too old for metrics, and so are their retries; empty before the start.
          */
         OptionalLong oldestOffset = OptionalLong.empty();
+
+        /** The position that Kafka no longer had, which is later than the commit. */
+        OptionalLong lostOffset = OptionalLong.empty();
 
         Optional<RepeatedRecords> repeats = Optional.empty();
     }
@@ -115,6 +121,8 @@ public final class LogReader implements AutoCloseable {
                 new UnreadableRecords(
                         dropped(registry, "decoding_failed"), dropped(registry, "invalid_tenant"));
         unreadableBatches = dropped(registry, "unreadable_batch");
+        deletedRecords = dropped(registry, "deleted");
+        oldRecords = dropped(registry, "too_old");
         repeatedRecords = RepeatedRecords.counter(registry);
         lag = new PartitionLag(settings.group(), registry);
         Gauge.builder("tempo_metrics_generator_assigned_partitions", partitions, Map::size)
@@ -221,7 +229,7 @@ public final class LogReader implements AutoCloseable {
         partitions.forEach(
                 (partition, reading) -> {
                     if (reading.oldestOffset.isEmpty()) {
-                        reading.oldestOffset = findStart(from, partition);
+                        reading.oldestOffset = findStart(from, partition, reading.lostOffset);
                     }
                 });
         try {
@@ -232,6 +240,13 @@ public final class LogReader implements AutoCloseable {
                             : POLL_DURING_LOOK_BACK);
         } catch (OffsetOutOfRangeException e) {
             from.beginAnew(e.partitions());
+            partitions.forEach(
+                    (partition, reading) -> {
+                        Long lost = e.offsetOutOfRangePartitions().get(partition.topicPartition());
+                        if (lost != null) {
+                            reading.lostOffset = OptionalLong.of(lost);
+                        }
+                    });
         }
         partitions.forEach((partition, reading) -> lookBack(from, partition, reading));
         takeAll();
@@ -246,7 +261,7 @@ public final class LogReader implements AutoCloseable {
      * Begins to read; returns the first offset that is recent enough, or empty if Kafka does not
      * tell.
      */
-    private OptionalLong findStart(SpanLogReader from, LogPartition partition) {
+    private OptionalLong findStart(SpanLogReader from, LogPartition partition, OptionalLong lost) {
         if (!from.hasLeader(partition)) {
             return OptionalLong.empty();
         }
@@ -260,12 +275,31 @@ public final class LogReader implements AutoCloseable {
                     && committed.offset() <= from.times().end(partition.topicPartition())) {
                 start = committed.offset();
             }
+            if (lost.isPresent() || committed != null) {
+                reportSkipped(from, partition, lost.orElseGet(() -> committed.offset()), start);
+            }
             log.info("Reading {} from offset {}", partition.topicPartition(), start);
             from.read(partition, new OffsetAndMetadata(start));
             return OptionalLong.of(oldestOffset);
         } catch (RetriableException e) {
             log.debug("Cannot find the start offset of {} yet", partition.topicPartition(), e);
             return OptionalLong.empty();
+        }
+    }
+
+    private void reportSkipped(SpanLogReader from, LogPartition partition, long next, long start) {
+        if (next >= start) {
+            return;
+        }
+        long retained = from.reportDeleted(partition.topicPartition(), next, deletedRecords);
+        if (retained < start) {
+            oldRecords.increment((double) (start - retained));
+            log.warn(
+                    "Skipping offsets {} to {} of {}, which are older than"
+                            + " metrics_ingestion_time_range_slack",
+                    retained,
+                    start - 1,
+                    partition.topicPartition());
         }
     }
 

@@ -20,14 +20,17 @@ import io.tempo.metricsgen.processor.SentSpans;
 import io.tempo.metricsgen.series.KeptSeries;
 
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -95,6 +98,11 @@ class LogReaderTest {
             return (int) meters.get("tempo_metrics_generator_assigned_partitions").gauge().value();
         }
 
+        double dropped(String reason) {
+            return meters.counter("tempo_metrics_generator_records_dropped_total", "reason", reason)
+                    .count();
+        }
+
         double calls() {
             KeptSeries series = new KeptSeries();
             generator.show(TENANT, series, false);
@@ -152,6 +160,31 @@ class LogReaderTest {
         send(20);
         try (Reading again = new Reading("a", "")) {
             Eventually.until("what has come meanwhile is read", () -> again.calls() == 20);
+        }
+    }
+
+    @Test
+    void recordsThatWereDeletedOrAreTooOldAreCountedWhenTheyAreSkipped() throws Exception {
+        try (Reading first = new Reading("a", "")) {
+            send(40);
+            Eventually.until("all is read", () -> first.calls() == 40);
+        }
+        send(40);
+        Map<TopicPartition, RecordsToDelete> all = new HashMap<>();
+        for (int partition = 0; partition < 4; partition++) {
+            all.put(new TopicPartition("spans", partition), RecordsToDelete.beforeOffset(-1));
+        }
+        kafka.admin().deleteRecords(all).all().get();
+        send(40);
+        send(40);
+        kafka.advance(Duration.ofMinutes(1));
+        send(30);
+
+        try (Reading again = new Reading("a", "")) {
+            Eventually.until("the recent records are read", () -> again.calls() == 30);
+            // Each request is one record in each partition.
+            assertThat(again.dropped("deleted")).isEqualTo(4);
+            assertThat(again.dropped("too_old")).isEqualTo(8);
         }
     }
 

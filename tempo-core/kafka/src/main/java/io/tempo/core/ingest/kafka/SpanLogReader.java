@@ -156,6 +156,28 @@ public final class SpanLogReader implements AutoCloseable {
         assignment.beginAnew(which);
     }
 
+    /**
+     * Logs and counts the records that Kafka has deleted before this reader took them. Queries
+     * Kafka.
+     *
+     * @param from the first offset that was not taken
+     * @return the first offset from there on that was not deleted
+     */
+    public long reportDeleted(TopicPartition partition, long from, Counter deleted) {
+        long oldest = times.begin(partition);
+        if (oldest > from) {
+            deleted.increment((double) (oldest - from));
+            LOG.warn(
+                    "Kafka deleted {} records of {}, offsets {} to {}, before they were read; raise"
+                            + " the topic's retention",
+                    oldest - from,
+                    partition,
+                    from,
+                    oldest - 1);
+        }
+        return Math.max(from, oldest);
+    }
+
     /** In a recreated topic, the same offsets belong to other records. */
     private void beginAnewInAnotherTopic() {
         Uuid now = admin.topic();
