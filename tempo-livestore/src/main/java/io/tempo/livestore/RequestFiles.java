@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -36,6 +35,7 @@ import java.util.stream.Stream;
  *
  * <p>A file is {@code requests/<block id>+<tenant>} in the folder of the logs. It has entries, and
  * then their CRC-32C (u32). An entry is the arrival time (i64, unix ms) and a {@link RequestPart}.
+ * The empty file {@code requests/<block id>} marks a block that has reached object storage.
  */
 final class RequestFiles {
 
@@ -63,11 +63,11 @@ final class RequestFiles {
         }
     }
 
-    private record Written(TenantId tenant, Instant time) {}
-
     private final Path folder;
     private final Clock clock;
-    private final Map<Path, Written> files = new ConcurrentHashMap<>();
+
+    /** Lists and markers, with the time from which they are kept. */
+    private final Map<Path, Instant> files = new ConcurrentHashMap<>();
 
     RequestFiles(Path logFolder, Clock clock) {
         this.folder = logFolder.resolve(FOLDER);
@@ -80,7 +80,7 @@ final class RequestFiles {
         byte[] content = entries.bytes.toByteArray();
         try {
             Files.createDirectories(folder);
-            files.put(path, new Written(tenant, clock.instant()));
+            files.put(path, clock.instant());
             Files.write(
                     path,
                     Bytes.concat(
@@ -95,10 +95,31 @@ final class RequestFiles {
     }
 
     /**
+     * Notes that a block is in object storage. Its requests then stay stored, although compaction
+     * or a redaction may delete the block before a restart.
+     */
+    void markStored(TenantId tenant, UUID blockId) {
+        Instant written = files.get(folder.resolve(blockId + "+" + tenant));
+        if (written == null) {
+            return;
+        }
+        Path marker = folder.resolve(blockId.toString());
+        try {
+            files.put(marker, written);
+            Files.write(marker, new byte[0]);
+        } catch (IOException e) {
+            LOG.warn(
+                    "Cannot write {}; a retry after a restart may count twice: {}",
+                    marker,
+                    e.toString());
+        }
+    }
+
+    /**
      * Reads the files of an earlier process.
      *
      * @param isIntact tells the blocks that have all spans of their segments; the files of other
-     *     blocks are deleted
+     *     blocks are deleted, unless these were {@linkplain #markStored stored}
      */
     void restore(BiPredicate<TenantId, UUID> isIntact, Listener listener) throws IOException {
         if (!Files.isDirectory(folder)) {
@@ -113,14 +134,16 @@ final class RequestFiles {
         for (Path path : oldestFirst) {
             try {
                 String[] name = path.getFileName().toString().split("\\+", 2);
+                UUID block = UUID.fromString(name[0]);
                 if (name.length < 2) {
+                    files.put(path, clock.instant());
                     continue;
                 }
                 TenantId tenant = new TenantId(name[1]);
-                if (!isIntact.test(tenant, UUID.fromString(name[0]))) {
+                if (!isIntact.test(tenant, block) && !Files.exists(folder.resolve(name[0]))) {
                     Files.delete(path);
                 } else {
-                    files.put(path, new Written(tenant, clock.instant()));
+                    files.put(path, clock.instant());
                     read(tenant, Files.readAllBytes(path), listener);
                 }
             } catch (IllegalArgumentException | BufferUnderflowException e) {
@@ -147,23 +170,14 @@ final class RequestFiles {
     void deleteExpired() {
         Instant oldest = clock.instant().minus(RecentRequests.REMEMBERED);
         try {
-            delete(file -> file.time.isBefore(oldest));
+            for (Map.Entry<Path, Instant> file : Map.copyOf(files).entrySet()) {
+                if (file.getValue().isBefore(oldest)) {
+                    Files.deleteIfExists(file.getKey());
+                    files.remove(file.getKey());
+                }
+            }
         } catch (IOException e) {
             LOG.warn("Cannot delete an expired list of requests, will retry: {}", e.toString());
-        }
-    }
-
-    /** Deletes a tenant's files, because spans that are sent after their redaction are new. */
-    void forget(TenantId tenant) throws IOException {
-        delete(file -> file.tenant.equals(tenant));
-    }
-
-    private void delete(Predicate<Written> which) throws IOException {
-        for (Map.Entry<Path, Written> file : Map.copyOf(files).entrySet()) {
-            if (which.test(file.getValue())) {
-                Files.deleteIfExists(file.getKey());
-                files.remove(file.getKey());
-            }
         }
     }
 }

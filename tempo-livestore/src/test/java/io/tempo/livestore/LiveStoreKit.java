@@ -64,7 +64,7 @@ public final class LiveStoreKit implements AutoCloseable {
     FaultyObjectStore.Fault localFault = (operation, key) -> {};
 
     final BlockStore backend = new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(1 << 24));
-    final BlockList list = new BlockList(clock);
+    BlockList list = new BlockList(clock);
     final Path directory;
     SimpleMeterRegistry registry;
     LiveStoreSettings settings;

@@ -60,14 +60,12 @@ class RepeatedRequestsTest {
     }
 
     @Test
-    void otherSpansOtherTenantsAndRedactedRequestsAreStored() throws Exception {
+    void otherSpansAndOtherTenantsAreStored() throws Exception {
         push(1);
         push(2);
         requests.pushOnce(new TenantId("other"), request(1), this::store);
-        requests.forget(TENANT);
-        push(1);
 
-        assertThat(stored).hasValue(4);
+        assertThat(stored).hasValue(3);
     }
 
     @Test

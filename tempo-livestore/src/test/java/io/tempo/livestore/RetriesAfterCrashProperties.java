@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.RecentRequests;
+import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.testing.TestFolders;
 import io.tempo.livestore.LiveStoreKit.SpanKey;
 
@@ -190,18 +191,27 @@ class RetriesAfterCrashProperties {
     }
 
     @Example
-    void requestsAreForgottenAfterFiveMinutesAndByARedaction() throws Exception {
+    void requestsAreForgottenAfterFiveMinutes() throws Exception {
         Path folder = kit.settings.walPath().resolve(RequestFiles.FOLDER);
         sendNew(new Random(1));
         completeBlock();
         kit.pass(Duration.ofSeconds(299));
-        assertThat(files(folder)).hasSize(1);
+        assertThat(files(folder)).isNotEmpty();
         kit.pass(Duration.ofSeconds(2));
         assertThat(files(folder)).isEmpty();
+    }
 
+    @Example
+    void aRetryIsRecognizedAfterARedactionHasDeletedItsBlockAndARestart() throws Exception {
         sendNew(new Random(1));
         completeBlock();
-        kit.store.purge(TENANT, kit.clock.instant());
-        assertThat(files(folder)).isEmpty();
+        assertThat(kit.store.purge(TENANT, kit.clock.instant())).isEmpty();
+        kit.list = new BlockList(kit.clock); // the bucket no longer has the block
+        for (int start = 0; start < 2; start++) {
+            kit.abandon();
+            startProcess();
+
+            assertThat(retryAll()).isEmpty();
+        }
     }
 }

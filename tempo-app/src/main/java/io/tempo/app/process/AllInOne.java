@@ -62,7 +62,7 @@ final class AllInOne implements Composition {
         shell.memory().pool().count("recent_requests", () -> peers ? 2 * requestBytes : requestBytes);
         RecentParts recent =
                 peers
-                        ? new PeerParts(shell, settings, backend, poller, stored, received)
+                        ? new PeerParts(shell, settings, backend, poller, stored)
                         : new SingleProcessParts(shell, settings, backend, stored);
         scheduler = BackendParts.scheduler(shell, store, blocks, poller, recent.recentSpans());
         if (!peers) {

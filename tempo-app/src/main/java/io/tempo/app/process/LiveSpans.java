@@ -1,7 +1,6 @@
 package io.tempo.app.process;
 
 import io.tempo.backend.redaction.RecentSpans;
-import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.model.TenantId;
 import io.tempo.livestore.LiveStore;
 
@@ -9,7 +8,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -25,11 +23,9 @@ final class LiveSpans implements RecentSpans {
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
     private final LiveStore liveStore;
-    private final List<RecentRequests> requests;
     private long flushedAt;
 
-    LiveSpans(LiveStore liveStore, List<RecentRequests> requests) {
-        this.requests = requests;
+    LiveSpans(LiveStore liveStore) {
         this.liveStore = liveStore;
     }
 
@@ -60,8 +56,6 @@ final class LiveSpans implements RecentSpans {
 
     @Override
     public Optional<String> purge(TenantId tenant, Instant storedAt) throws IOException {
-        // Spans that are sent again after their redaction are new.
-        requests.forEach(recent -> recent.forget(tenant));
         return liveStore
                 .purge(tenant, storedAt)
                 .map(path -> "the live-store still has " + path + "; if it is damaged, delete it");

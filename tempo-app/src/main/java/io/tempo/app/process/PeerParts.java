@@ -38,7 +38,6 @@ import io.tempo.querier.remote.SpreadScans;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
 
@@ -63,7 +62,6 @@ final class PeerParts implements RecentParts {
     private final PeerDirectory directory;
     private final PeerLiveStore store;
     private final PeerClient client;
-    private final List<RecentRequests> requests;
     private final Peer peer;
     private final PeerTasks tasks;
     private final SpanSink ownSpans;
@@ -74,11 +72,9 @@ final class PeerParts implements RecentParts {
             LiveStoreSettings settings,
             LiveStore.Backend backend,
             BlockListPoller poller,
-            RecentRequests stored,
-            RecentRequests received)
+            RecentRequests stored)
             throws IOException {
         this.shell = shell;
-        this.requests = List.of(stored, received);
         Config config = shell.config();
         PeerTimes times = new PeerTimes(config.peers().heartbeatTimeout(), System::nanoTime);
         directory = shell.serving("peer-directory", PeerDirectory.open(settings.walPath()));
@@ -221,7 +217,7 @@ final class PeerParts implements RecentParts {
 
     @Override
     public RecentSpans recentSpans() {
-        return new PeerSpans(peer, store, live -> new LiveSpans(live, requests));
+        return new PeerSpans(peer, store, LiveSpans::new);
     }
 
     @Override

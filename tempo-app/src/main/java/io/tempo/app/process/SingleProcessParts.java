@@ -12,13 +12,11 @@ import io.tempo.querier.frontend.RecentSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 
 /** The recent data of a process without peers: one live store, called directly. */
 final class SingleProcessParts implements RecentParts {
     private final LiveStore liveStore;
     private final SpanSink sink;
-    private final RecentRequests requests;
 
     /** Adds the parts to the shell, before it listens. */
     SingleProcessParts(
@@ -27,7 +25,6 @@ final class SingleProcessParts implements RecentParts {
             LiveStore.Backend backend,
             RecentRequests requests)
             throws IOException {
-        this.requests = requests;
         liveStore =
                 new LiveStore(settings, shell.tenants(), backend, shell.clock(), shell.metrics());
         FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
@@ -55,7 +52,7 @@ final class SingleProcessParts implements RecentParts {
 
     @Override
     public RecentSpans recentSpans() {
-        return new LiveSpans(liveStore, List.of(requests));
+        return new LiveSpans(liveStore);
     }
 
     @Override

@@ -143,11 +143,6 @@ public final class RecentRequests {
         attempts.remove(key, attempt);
     }
 
-    /** Forgets a tenant's requests, because their spans may be deleted. */
-    public synchronized void forget(TenantId tenant) {
-        attempts.keySet().removeIf(key -> key.tenant.equals(tenant));
-    }
-
     /** Forgets all requests, because the store has dropped their spans. */
     public synchronized void forgetAll() {
         attempts.clear();
