@@ -70,6 +70,7 @@ public final class DiagnosisQueries {
     private final TraceLookup lookup;
     private final SharedJoins joins;
     private final long startNanos = System.nanoTime();
+    private final SourceTimes times = new SourceTimes(this);
     private List<SourceFragments> sources;
     private Map<Object, List<HashRange>> recentHashRanges;
 
@@ -94,6 +95,11 @@ public final class DiagnosisQueries {
             sources = new SessionSplitContext(session).listSources(0);
         }
         return sources;
+    }
+
+    /** When the sources have their traces. */
+    public SourceTimes times() {
+        return times;
     }
 
     /** The joins that the requests of a UI page share. */
@@ -149,9 +155,9 @@ public final class DiagnosisQueries {
                 (done, result) -> {
                     // A job on several partitions may have been split.
                     Job job = done.job();
-                    Bounds times = new Bounds(done.startNanos(), done.endNanos());
+                    Bounds bounds = new Bounds(done.startNanos(), done.endNanos());
                     answers.accept(
-                            new SourceFragments(job.tenant(), job.scope(), times, TraceIds.NONE),
+                            new SourceFragments(job.tenant(), job.scope(), bounds, TraceIds.NONE),
                             ((RowsTask) job.task()).answerOf(result).rows());
                 };
         session.run(jobs.getFirst().job().task(), jobs, merger, _ -> {});
@@ -266,7 +272,10 @@ public final class DiagnosisQueries {
         ask(
                 new SumStoredCounts(SummedRows.REQUEST_PLAN),
                 rest,
-                (block, answer) -> errors.add(numbersByKey.get(block.key()), answer.countTable()));
+                (block, answer) -> {
+                    errors.add(numbersByKey.get(block.key()), answer.countTable());
+                    times.add(block, answer.countTable());
+                });
         return errors;
     }
 

@@ -2,10 +2,13 @@ package io.tempo.querier.frontend;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Range;
 import com.google.common.collect.Sets;
+import com.google.common.math.LongMath;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.tracerows.ErrorBursts;
+import io.tempo.core.index.tracerows.TraceTimes;
 import io.tempo.core.traceql.metrics.MetricsPlan;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.job.BlockSize;
@@ -15,17 +18,23 @@ import io.tempo.querier.job.SourceFragments;
 
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.ToDoubleFunction;
 
 /**
  * A sample of the scans of a metrics query, for the hint {@code scan_traces}. The scans of stored
  * blocks are drawn evenly over time, with at least one for each interval, and their series are
- * scaled up to the traces of all scans in the interval. Recent data is scanned completely, and so
- * are the blocks with the largest bursts of errors, or at the time that {@code compare} selects.
+ * scaled up to the traces of all scans in the interval ({@link SourceTimes}). Recent data is
+ * scanned completely, and so are the blocks with the largest bursts of errors, or at the time that
+ * {@code compare} selects.
  */
 final class ScanSample {
     /** The most scans that are drawn, besides those for intervals that would have none. */
@@ -34,7 +43,10 @@ final class ScanSample {
     /** The most scans of blocks with bursts of errors. */
     private static final int MAX_BURST_SCANS = 100;
 
+    private static final long SECOND = 1_000_000_000;
+
     private final TimeAxis axis;
+    private final SourceTimes times;
     private final List<PlannedJob> scans;
 
     /** The blocks that are read completely, and so neither represent others nor are represented. */
@@ -48,14 +60,15 @@ final class ScanSample {
 
     private final double[] drawnTraces;
 
-    private ScanSample(TimeAxis axis, List<PlannedJob> scans, Set<UUID> bursts) {
+    private ScanSample(TimeAxis axis, List<PlannedJob> scans, Set<UUID> bursts, SourceTimes times) {
         this.axis = axis;
         this.scans = scans;
         this.bursts = bursts;
+        this.times = times;
         stored = scans.stream().filter(this::isScaled).toList();
         allTraces = new double[axis.intervals()];
         drawnTraces = new double[axis.intervals()];
-        stored.forEach(scan -> addTraces(scan, allTraces));
+        stored.forEach(scan -> visitIntervals(scan, (i, traces) -> allTraces[i] += traces));
     }
 
     /**
@@ -66,50 +79,70 @@ final class ScanSample {
             List<PlannedJob> scans, MetricsPlan plan, long maxTraces, DiagnosisQueries diagnosis)
             throws InterruptedException {
         TimeAxis axis = plan.request().axis();
-        if (new ScanSample(axis, scans, Set.of()).traces() <= maxTraces) {
+        ListMultimap<UUID, PlannedJob> byBlock = ArrayListMultimap.create();
+        Map<UUID, SourceFragments> blocks = new LinkedHashMap<>();
+        for (PlannedJob scan : scans) {
+            for (BlockMeta block : blocksOf(scan)) {
+                byBlock.put(block.blockId(), scan);
+                blocks.computeIfAbsent(block.blockId(), _ -> sourceOf(scan, block));
+            }
+        }
+        List<SourceFragments> sources = List.copyOf(blocks.values());
+        ToDoubleFunction<SourceFragments> scanned =
+                source -> {
+                    BlockMeta block = source.stored().orElseThrow();
+                    return byBlock.get(block.blockId()).stream()
+                            .mapToDouble(scan -> tracesOf(scan, block))
+                            .sum();
+                };
+        SourceTimes times = diagnosis.times();
+        Range<Long> seconds = Range.closed(axis.startNanos() / SECOND, axis.endNanos() / SECOND);
+        if (times.sizeIn(sources, seconds, scanned, (double) maxTraces) <= maxTraces) {
             return Optional.empty();
         }
-        ScanSample sample =
-                new ScanSample(axis, scans, burstsAmong(scans, plan, maxTraces / 2, diagnosis));
-        double traces = sample.traces();
+        Set<UUID> bursts = burstsAmong(sources, byBlock, plan, maxTraces / 2, diagnosis);
+        ScanSample sample = new ScanSample(axis, scans, bursts, times);
+        double traces = Arrays.stream(sample.allTraces).sum();
         sample.draw((int) Math.clamp(sample.stored.size() * (maxTraces / traces), 1, MAX_SCANS));
         return Optional.of(sample).filter(_ -> sample.drawn.size() < sample.stored.size());
     }
 
-    private double traces() {
-        return Arrays.stream(allTraces).sum();
+    private static SourceFragments sourceOf(PlannedJob scan, BlockMeta block) {
+        return SourceFragments.of(scan.job().tenant(), block);
     }
 
     /**
-     * Returns the selected blocks and those with the worst bursts of errors, until they have so
-     * many traces.
+     * Reads the errors and the times of the blocks. Returns the selected blocks and those with the
+     * worst bursts of errors, until they have so many traces.
      */
     private static Set<UUID> burstsAmong(
-            List<PlannedJob> scans, MetricsPlan plan, long maxTraces, DiagnosisQueries diagnosis)
+            List<SourceFragments> sources,
+            ListMultimap<UUID, PlannedJob> byBlock,
+            MetricsPlan plan,
+            long maxTraces,
+            DiagnosisQueries diagnosis)
             throws InterruptedException {
-        ListMultimap<UUID, PlannedJob> byBlock = ArrayListMultimap.create();
-        scans.forEach(scan -> blocksOf(scan).forEach(block -> byBlock.put(block.blockId(), scan)));
-        List<SourceFragments> sources =
-                diagnosis.sources().stream()
-                        .filter(
-                                one ->
-                                        one.stored()
-                                                .map(BlockMeta::blockId)
-                                                .filter(byBlock::containsKey)
-                                                .isPresent())
-                        .toList();
         List<BlockMeta> blocks = sources.stream().flatMap(one -> one.stored().stream()).toList();
         ErrorBursts bursts =
                 new ErrorBursts(
                         diagnosis.errorsOf(sources),
                         blocks.stream().mapToDouble(BlockMeta::totalObjects).toArray());
+        diagnosis.times().read(sources);
+        TimeAxis axis = plan.request().axis();
         Set<BlockMeta> first = new LinkedHashSet<>();
-        blocks.stream()
-                .filter(block -> plan.selectsTime(block.startNanos(), block.endNanos()))
-                .forEach(first::add);
-        for (int number : bursts.worstFirst()) {
-            first.add(blocks.get(number));
+        Set<BlockMeta> inRange = Sets.newIdentityHashSet();
+        for (SourceFragments source : sources) {
+            Range<Long> bulk = diagnosis.times().bulkOf(source);
+            long from = LongMath.saturatedMultiply(bulk.lowerEndpoint(), SECOND);
+            long to = LongMath.saturatedMultiply(bulk.upperEndpoint() + 1, SECOND);
+            if (plan.selectsTime(from, to)) {
+                first.add(source.stored().orElseThrow());
+            }
+            if (from <= axis.endNanos() && to > axis.startNanos()) {
+                inRange.add(source.stored().orElseThrow());
+            }
         }
+        bursts.worstFirst().stream().map(blocks::get).filter(inRange::contains).forEach(first::add);
         Set<UUID> chosen = new HashSet<>();
         long traces = 0;
         int jobs = 0;
@@ -143,19 +176,34 @@ final class ScanSample {
         for (int i = 0; i < size && !candidates.isEmpty(); i++) {
             add(candidates.get((int) ((2L * i + 1) * candidates.size() / (2L * size))));
         }
-        for (List<PlannedJob> some : List.of(candidates, stored)) {
-            for (PlannedJob scan : some) {
-                int middle = intervalOf(scan.startNanos() / 2 + scan.endNanos() / 2);
-                if (drawnTraces[middle] < tracesIn(scan, middle) / 2) {
-                    add(scan);
-                }
+        coverIntervals(candidates);
+        coverIntervals(stored);
+    }
+
+    /** Draws an interval's largest scan unless the sample has half as many of its traces. */
+    private void coverIntervals(List<PlannedJob> some) {
+        PlannedJob[] largest = new PlannedJob[allTraces.length];
+        double[] most = new double[allTraces.length];
+        for (PlannedJob scan : some) {
+            visitIntervals(
+                    scan,
+                    (interval, traces) -> {
+                        if (traces > most[interval]) {
+                            most[interval] = traces;
+                            largest[interval] = scan;
+                        }
+                    });
+        }
+        for (int interval = 0; interval < most.length; interval++) {
+            if (drawnTraces[interval] < most[interval] / 2) {
+                add(largest[interval]);
             }
         }
     }
 
     private void add(PlannedJob scan) {
         if (drawn.add(scan)) {
-            addTraces(scan, drawnTraces);
+            visitIntervals(scan, (interval, traces) -> drawnTraces[interval] += traces);
         }
     }
 
@@ -166,34 +214,47 @@ final class ScanSample {
                 && block.toRowGroup() >= block.meta().totalRecords();
     }
 
-    private void addTraces(PlannedJob scan, double[] traces) {
-        for (int i = intervalOf(scan.startNanos()); i <= intervalOf(scan.endNanos()); i++) {
-            traces[i] += tracesIn(scan, i);
+    private interface IntervalVisitor {
+        void accept(int interval, double traces);
+    }
+
+    /** Visits the intervals in which a scan has traces, in ascending order. */
+    private void visitIntervals(PlannedJob scan, IntervalVisitor visitor) {
+        SortedMap<Integer, Double> byInterval = new TreeMap<>();
+        for (BlockMeta block : blocksOf(scan)) {
+            TraceTimes own = times.of(sourceOf(scan, block));
+            int last = intervalOf(own.quantile(1) + 1);
+            for (int i = intervalOf(own.quantile(0)); i <= last; i++) {
+                // A step can be shorter than a second, and then shares that with others.
+                long from = axis.edgeNanos(i - 1) / SECOND;
+                long to = Math.ceilDiv(axis.edgeNanos(i), SECOND) - 1;
+                double share = own.shareIn(from, to);
+                if (share > 0) {
+                    byInterval.merge(i, share * tracesOf(scan, block), Double::sum);
+                }
+            }
         }
+        byInterval.forEach(visitor::accept);
     }
 
-    private int intervalOf(long nanos) {
+    private int intervalOf(long second) {
+        long nanos = LongMath.saturatedMultiply(second, SECOND);
         return axis.interval(Math.clamp(nanos, axis.startNanos() + 1, axis.endNanos()));
-    }
-
-    private double tracesIn(PlannedJob scan, int interval) {
-        long from = Math.max(scan.startNanos(), axis.edgeNanos(interval - 1));
-        long to = Math.min(scan.endNanos(), axis.edgeNanos(interval));
-        return tracesOf(scan)
-                * Math.max(0, to - from + 1.0)
-                / (scan.endNanos() - scan.startNanos() + 1.0);
     }
 
     /** Returns about how many traces a scan of stored blocks has. */
     static double tracesOf(PlannedJob scan) {
-        if (scan.job().scope() instanceof Scope.StoredBlock block) {
+        return blocksOf(scan).stream().mapToDouble(block -> tracesOf(scan, block)).sum();
+    }
+
+    private static double tracesOf(PlannedJob scan, BlockMeta block) {
+        if (scan.job().scope() instanceof Scope.StoredBlock part) {
             // The last row group is half full on average.
-            double groups = Math.max(1, block.meta().totalRecords()) - 0.5;
-            double own = Math.min(groups, block.toRowGroup()) - block.fromRowGroup();
-            return (double) BlockSize.inTraces(block.meta()) * Math.max(0, own) / groups;
+            double groups = Math.max(1, block.totalRecords()) - 0.5;
+            double own = Math.min(groups, part.toRowGroup()) - part.fromRowGroup();
+            return (double) BlockSize.inTraces(block) * Math.max(0, own) / groups;
         }
-        return ((Scope.Places) scan.job().scope())
-                .blocks().stream().mapToDouble(BlockSize::inTraces).sum();
+        return (double) BlockSize.inTraces(block);
     }
 
     /** Returns the scans to run, in their order. */

@@ -7,10 +7,13 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.Weighed;
+import io.tempo.core.index.search.TimesPart;
 import io.tempo.core.index.tracerows.ErrorsByBlock;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SeriesList;
 import io.tempo.core.index.tracerows.SummedRows;
+import io.tempo.core.index.tracerows.TimesByBlock;
+import io.tempo.core.index.tracerows.TraceTimes;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.SumsQuery;
@@ -64,6 +67,7 @@ final class SummedRowsReader {
                     case SumsQuery.Counts query -> counts(query, hold);
                     case SumsQuery.Routes query -> routes(query, hold);
                     case SumsQuery.Errors query -> errors(query, hold);
+                    case SumsQuery.Times _ -> times(hold);
                 };
         return new Answer.Sums(task.query().section(), terms, summed);
     }
@@ -102,6 +106,46 @@ final class SummedRowsReader {
                     hold.accept(all.memoryBytes());
                 });
         return List.of(all);
+    }
+
+    private List<TimesByBlock> times(LongConsumer hold) throws InterruptedException {
+        Map<Integer, TraceTimes> all = new HashMap<>();
+        for (Optional<Map<Integer, TraceTimes>> ofFile :
+                reads.each(task.files(), entry -> from(indexes.open(entry), this::timesIn))) {
+            ofFile.ifPresent(some -> some.forEach(all::putIfAbsent));
+        }
+        all.keySet().forEach(summed::set);
+        TimesByBlock times = new TimesByBlock(all);
+        hold.accept(times.memoryBytes());
+        return List.of(times);
+    }
+
+    /**
+     * Unlike a sum, the times of a member stay usable when another has expired. Where a file lacks
+     * them, as those of version 0.9 do, the ranges in which the member has spans stand in.
+     */
+    private Map<Integer, TraceTimes> timesIn(IndexFile file) throws IOException {
+        Map<Integer, TraceTimes> byMember = new HashMap<>();
+        int pages = SummedRows.TIMES.membersByPage(file).size();
+        for (int page = 0; page < pages; page++) {
+            byMember.putAll(SummedRows.TIMES.read(file, page).times());
+        }
+        Map<Integer, TraceTimes> byPosition = new HashMap<>();
+        for (int number = 0; number < file.members().size(); number++) {
+            IndexFile.Member member = file.members().get(number);
+            Integer position = positions.get(member.block());
+            if (position == null
+                    || position >= task.wanted()
+                    || file.memberOf(blocks.get(position)) != number) {
+                continue;
+            }
+            Optional<TraceTimes> times =
+                    byMember.containsKey(number)
+                            ? Optional.of(byMember.get(number))
+                            : TraceTimes.within(TimesPart.spanSecondsOf(file, member));
+            times.ifPresent(own -> byPosition.put(position, own));
+        }
+        return byPosition;
     }
 
     private <T extends Weighed> void read(SummedRows<T> section, BiConsumer<T, Page> sums)

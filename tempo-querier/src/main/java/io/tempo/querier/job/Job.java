@@ -37,6 +37,8 @@ public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset
     /** The features that a process needs to run it. None for the jobs that version 0.8 knows. */
     public Set<JobFeature> requiredFeatures() {
         return switch (task) {
+            case IndexTask.Sum sum when sum.query() instanceof SumsQuery.Times ->
+                    Set.of(JobFeature.INDEX_JOBS, JobFeature.BLOCK_TIMES);
             case IndexTask<?> _ -> Set.of(JobFeature.INDEX_JOBS);
             case JoinTask _ -> Set.of(JobFeature.RANGE_JOINS);
             default -> Set.of();

@@ -16,7 +16,10 @@ public enum JobFeature {
     RANGE_JOINS(1),
 
     /** Runs jobs that read index files. */
-    INDEX_JOBS(8);
+    INDEX_JOBS(8),
+
+    /** Answers {@link SumsQuery.Times}. */
+    BLOCK_TIMES(9);
 
     /** The features of this release. */
     public static final Set<JobFeature> ALL = Set.of(values());

@@ -5,6 +5,7 @@ import io.tempo.core.index.file.Weighed;
 import io.tempo.core.index.tracerows.ErrorsByBlock;
 import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SummedRows;
+import io.tempo.core.index.tracerows.TimesByBlock;
 
 import java.util.List;
 
@@ -49,6 +50,18 @@ public sealed interface SumsQuery<T extends Weighed> {
             return own.stepSeconds() == stepSeconds
                     ? own
                     : RouteSeries.sum(List.of(own), stepSeconds, Integer.MAX_VALUE);
+        }
+    }
+
+    /**
+     * The times of each block's traces, by its position in the job's scope. Needs {@link
+     * JobFeature#BLOCK_TIMES}.
+     */
+    record Times() implements SumsQuery<TimesByBlock> {
+
+        @Override
+        public SummedRows<TimesByBlock> section() {
+            return SummedRows.TIMES;
         }
     }
 

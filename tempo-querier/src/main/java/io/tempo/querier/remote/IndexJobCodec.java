@@ -96,6 +96,7 @@ final class IndexJobCodec {
                                     .setFromSecond(routes.fromSecond())
                                     .setToSecond(routes.toSecond())
                                     .setMaxCells(routes.maxCells()));
+            case SumsQuery.Times _ -> message.setTimes(IndexMessage.Times.getDefaultInstance());
             case SumsQuery.Errors _ -> message.setErrors(IndexMessage.Errors.getDefaultInstance());
         };
     }
@@ -124,6 +125,7 @@ final class IndexJobCodec {
             case OTHER_TAGS -> new IndexTask.Select(decode(message.getOtherTags(), tenant), files);
             case COUNTS -> new IndexTask.Sum(decode(message.getCounts()), files, wanted);
             case ROUTES -> new IndexTask.Sum(decode(message.getRoutes()), files, wanted);
+            case TIMES -> new IndexTask.Sum(new SumsQuery.Times(), files, wanted);
             case ERRORS -> new IndexTask.Sum(new SumsQuery.Errors(), files, wanted);
             case QUERY_NOT_SET -> throw new IllegalArgumentException("its index query is unknown");
         };

@@ -24,6 +24,8 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 
 /**
  * Two weeks of a shop in any number of blocks, with a five-minute outage and a five-minute
@@ -59,6 +61,16 @@ final class LongRangeKit {
     }
 
     LongRangeKit(int blockCount, int traces, long rowGroupBytes) throws IOException {
+        this(blockCount, traces, rowGroupBytes, _ -> LongStream.empty());
+    }
+
+    /**
+     * Adds single spans of the service {@code phone} to the blocks.
+     *
+     * @param strays gives their seconds for the second at which a block ends
+     */
+    LongRangeKit(int blockCount, int traces, long rowGroupBytes, LongFunction<LongStream> strays)
+            throws IOException {
         blocks = new TracesData.Builder[blockCount];
         Arrays.setAll(blocks, _ -> TracesData.newBuilder());
         for (int i = 0; i < traces; i++) {
@@ -70,6 +82,13 @@ final class LongRangeKit {
             add(SLOWDOWN + 2L * i, "", 9_000);
         }
         add(START + 3 * 86_400 + 777, "books differ", 2);
+        for (int block = 0; block < blockCount; block++) {
+            long end = START + (END - START) * (block + 1) / blockCount;
+            for (long second : strays.apply(end).toArray()) {
+                ByteString trace = randomId().concat(randomId());
+                add(block, "phone", span(trace, "tap", SpanKind.SPAN_KIND_SERVER, second, 1, ""));
+            }
+        }
         for (TracesData.Builder block : blocks) {
             index.write(
                     TraceColumns.of(block.build()),

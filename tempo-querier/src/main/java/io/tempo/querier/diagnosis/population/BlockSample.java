@@ -2,7 +2,9 @@ package io.tempo.querier.diagnosis.population;
 
 import io.tempo.core.counts.CountPlan;
 import io.tempo.core.counts.Expansion;
+import io.tempo.core.index.tracerows.TraceTimes;
 import io.tempo.querier.diagnosis.count.TraceRange;
+import io.tempo.querier.frontend.SourceTimes;
 import io.tempo.querier.job.SourceFragments;
 
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.TreeMap;
  * The blocks that are read of a long time range, each with the blocks that it represents. {@link
  * BlockSampler} chooses them. Immutable.
  *
+ * @param times weight the blocks, each of which has traces in the extent
  * @param counted the sampled blocks, and all recent data
  * @param represented by the key of each counted source, the sources that it represents, beginning
  *     with itself
@@ -20,6 +23,7 @@ import java.util.TreeMap;
  */
 record BlockSample(
         TraceRange extent,
+        SourceTimes times,
         List<SourceFragments> counted,
         Map<Object, List<SourceFragments>> represented,
         List<SourceFragments> neighbours) {
@@ -31,8 +35,12 @@ record BlockSample(
         if (blocks.size() <= 1) {
             return neighbours.stream().anyMatch(one -> one.key().equals(source)) ? 0 : 1;
         }
-        return CountedRange.traces(blocks, extent, 0)
-                / CountedRange.traces(blocks.subList(0, 1), extent, 0);
+        return blocks.stream().mapToDouble(this::tracesOf).sum() / tracesOf(blocks.getFirst());
+    }
+
+    private double tracesOf(SourceFragments block) {
+        return CountedRange.tracesOf(block)
+                * times.of(block).shareIn(extent.startSecond(), extent.endSecond());
     }
 
     /** Returns how the counts of a counted source are scaled up, in the steps of a plan. */
@@ -41,16 +49,16 @@ record BlockSample(
         if (blocks.size() <= 1) {
             return Expansion.NONE;
         }
-        double own = CountedRange.traces(blocks.subList(0, 1), extent, 0);
+        double own = tracesOf(blocks.getFirst());
         Map<Integer, Double> weights = new TreeMap<>();
         for (SourceFragments block : blocks) {
-            var seconds = CountedRange.secondsOf(block, 0);
-            long last = plan.stepOf(seconds.upperEndpoint());
-            for (long step = plan.stepOf(seconds.lowerEndpoint()); step <= last; step++) {
+            TraceTimes seconds = times.of(block);
+            long last = plan.stepOf(seconds.quantile(1));
+            for (long step = plan.stepOf(seconds.quantile(0)); step <= last; step++) {
                 long from = plan.startSecond() + step * plan.stepSeconds();
                 long to =
                         step == plan.steps() - 1 ? plan.endSecond() : from + plan.stepSeconds() - 1;
-                double traces = CountedRange.traces(List.of(block), TraceRange.of(from, to), 0);
+                double traces = CountedRange.tracesOf(block) * seconds.shareIn(from, to);
                 weights.merge((int) step, traces / own, Double::sum);
             }
         }

@@ -6,6 +6,7 @@ import io.tempo.core.counts.Stratum;
 import io.tempo.core.index.tracerows.ErrorBursts;
 import io.tempo.core.index.tracerows.ErrorsByBlock;
 import io.tempo.querier.diagnosis.count.TraceRange;
+import io.tempo.querier.frontend.SourceTimes;
 import io.tempo.querier.job.SourceFragments;
 
 import java.nio.charset.StandardCharsets;
@@ -38,9 +39,13 @@ import java.util.stream.IntStream;
  */
 final class BlockSampler {
     /** Bursts of one error are separate if they are further apart than this. */
-    private static final long BURST_GAP_NANOS = 600_000_000_000L;
+    private static final long BURST_GAP_SECONDS = 600;
+
+    /** The errors of a block with fewer of its traces in the range most likely lie outside. */
+    private static final double MIN_SHARE_FOR_ERRORS = 0.05;
 
     private final TraceRange extent;
+    private final SourceTimes times;
     private final List<SourceFragments> sources;
 
     /** The blocks that may be counted, by time. A block's number is its index. */
@@ -60,7 +65,7 @@ final class BlockSampler {
     private record Burst(Stratum error, List<Integer> blocks, double score, int rank) {}
 
     /**
-     * Reads the error counts of the blocks.
+     * Reads the times and the error counts of the blocks.
      *
      * @param sources all sources within reach of the time range
      * @param candidates those in the range that may match the filter
@@ -72,27 +77,44 @@ final class BlockSampler {
             List<SourceFragments> candidates)
             throws InterruptedException {
         this.extent = extent;
+        List<SourceFragments> all = candidates.stream().filter(CountedRange::isBlock).toList();
+        ErrorsByBlock errorsOfAll = session.queries().errorsOf(all);
+        times = session.queries().times();
+        times.read(all);
         this.sources = byTime(sources);
-        blocks = byTime(candidates).stream().filter(CountedRange::isBlock).toList();
+        blocks = byTime(all).stream().filter(block -> shareOf(block) > 0).toList();
         tracesInRange =
                 blocks.stream()
-                        .mapToDouble(block -> CountedRange.traces(List.of(block), extent, 0))
+                        .mapToDouble(block -> shareOf(block) * CountedRange.tracesOf(block))
                         .toArray();
-        errors = session.queries().errorsOf(blocks);
+        Map<Object, Integer> numbers = new HashMap<>();
+        double[] scoredTraces = tracesInRange.clone();
+        for (int block = 0; block < blocks.size(); block++) {
+            if (shareOf(blocks.get(block)) >= MIN_SHARE_FOR_ERRORS) {
+                numbers.put(blocks.get(block).key(), block);
+                scoredTraces[block] = (double) CountedRange.tracesOf(blocks.get(block));
+            }
+        }
+        int[] renumbered =
+                all.stream().mapToInt(one -> numbers.getOrDefault(one.key(), -1)).toArray();
+        errors = new ErrorsByBlock(blocks.size());
+        errors.add(errorsOfAll, block -> renumbered[block]);
         session.keep(errors.memoryBytes());
         errorsByCount = errors.mostFrequentFirst();
-        scored =
-                new ErrorBursts(
-                        errors, blocks.stream().mapToDouble(CountedRange::tracesOf).toArray());
+        scored = new ErrorBursts(errors, scoredTraces);
     }
 
-    private static List<SourceFragments> byTime(List<SourceFragments> sources) {
-        return sources.stream()
+    private double shareOf(SourceFragments block) {
+        return times.of(block).shareIn(extent.startSecond(), extent.endSecond());
+    }
+
+    private List<SourceFragments> byTime(List<SourceFragments> some) {
+        return some.stream()
+                .map(one -> Map.entry(times.positionOf(one), one))
                 .sorted(
-                        Comparator.comparingLong(
-                                        (SourceFragments one) ->
-                                                one.times().min() / 2 + one.times().max() / 2)
-                                .thenComparing(one -> one.key().toString()))
+                        Map.Entry.<Long, SourceFragments>comparingByKey()
+                                .thenComparing(one -> one.getValue().key().toString()))
+                .map(Map.Entry::getValue)
                 .toList();
     }
 
@@ -130,6 +152,7 @@ final class BlockSampler {
         }
         return new BlockSample(
                 extent,
+                times,
                 counted,
                 represented,
                 neighboursOf(represented.keySet(), limit.neighbours()));
@@ -194,9 +217,10 @@ final class BlockSampler {
                     runs.computeIfAbsent(
                             scored.errorOf(block).orElseThrow(), _ -> new ArrayList<>());
             if (own.isEmpty()
-                    || blocks.get(block).times().min()
-                                    - blocks.get(own.getLast().getLast()).times().max()
-                            > BURST_GAP_NANOS) {
+                    || times.bulkOf(blocks.get(block)).lowerEndpoint()
+                                    - times.bulkOf(blocks.get(own.getLast().getLast()))
+                                            .upperEndpoint()
+                            > BURST_GAP_SECONDS) {
                 own.add(new ArrayList<>());
             }
             own.getLast().add(block);

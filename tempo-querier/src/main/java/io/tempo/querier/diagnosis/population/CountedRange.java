@@ -20,6 +20,7 @@ import io.tempo.querier.diagnosis.count.RowsQuery;
 import io.tempo.querier.diagnosis.count.RowsResult;
 import io.tempo.querier.diagnosis.count.TraceRange;
 import io.tempo.querier.frontend.DiagnosisQueries;
+import io.tempo.querier.frontend.SourceTimes;
 import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.BlockSize;
 import io.tempo.querier.job.Scope;
@@ -48,8 +49,6 @@ import java.util.stream.Stream;
  * Not thread-safe.
  */
 public final class CountedRange {
-    private static final long SECOND = 1_000_000_000;
-
     /**
      * A trace in the time range may have further spans just outside it. These are the margins, in
      * seconds, within which such spans may be looked for. The longest margin that adds at most
@@ -175,16 +174,17 @@ public final class CountedRange {
         long reach = reachOf(all, extent);
         List<SourceFragments> sources = near(all, extent, reach);
         long limit = session.limits().traces() / (selection.isEverything() ? 1 : 2);
-        boolean isLong = sampleLimit.isForced() || isLong(sources, extent, limit);
+        SourceTimes times = session.queries().times();
+        boolean isLong = sampleLimit.isForced() || isLong(times, sources, extent, limit);
         Predicate<SourceFragments> mayMatch = _ -> true;
-        if (!selection.isEverything() && (isLong || traces(sources, extent, 0) > limit)) {
+        if (!selection.isEverything()
+                && (isLong || tracesIn(times, sources, extent, limit) > limit)) {
             mayMatch = session.queries().mayMeet(sources, selection.ofSomeFragment());
             sources = nearMatches(sources, mayMatch, reach);
         }
-        double traces = traces(sources, extent, 0);
         // If the indexes leave few blocks of a long range, these are read completely.
         double few = (double) limit * sampleLimit.blocks() / SampleLimit.DEFAULT.blocks();
-        if (sampleLimit.isForced() || (isLong && sizeOf(sources, extent) > few)) {
+        if (sampleLimit.isForced() || (isLong && sizeIn(times, sources, extent, few) > few)) {
             TraceRange time =
                     new TraceRange(extent.startSecond(), extent.endSecond(), reach, 1, false);
             List<SourceFragments> candidates =
@@ -199,6 +199,7 @@ public final class CountedRange {
                     new Sampled(sampler, sampleLimit, sample),
                     time.withShare(shareOfFirstRowGroups(sample.counted())));
         }
+        double traces = tracesIn(times, sources, extent, limit);
         double share =
                 traces <= limit ? 1 : (double) session.limits().traces() / SAMPLE_DIVISOR / traces;
         TraceRange planned =
@@ -227,23 +228,33 @@ public final class CountedRange {
      * Returns whether a range has more than {@code limit} traces, in so many blocks that a job for
      * each would take too long.
      */
-    static boolean isLong(List<SourceFragments> sources, TraceRange extent, long limit) {
-        return sizeOf(sources, extent) > limit
-                && near(sources, extent, 0).stream().filter(CountedRange::isBlock).count()
-                        > MAX_BLOCKS;
+    static boolean isLong(
+            SourceTimes times, List<SourceFragments> sources, TraceRange extent, long limit)
+            throws InterruptedException {
+        return near(sources, extent, 0).stream().filter(CountedRange::isBlock).count() > MAX_BLOCKS
+                && sizeIn(times, sources, extent, limit) > limit;
     }
 
-    /** Returns the traces in a range, of which large ones count as several. */
-    private static double sizeOf(List<SourceFragments> sources, TraceRange extent) {
-        return sources.stream()
-                .mapToDouble(
-                        one ->
-                                shareIn(one, extent, 0)
-                                        * one.source()
-                                                .block()
-                                                .map(BlockSize::inTraces)
-                                                .orElse(tracesOf(one)))
-                .sum();
+    /** Estimates the traces in a range, well enough to compare them with a limit. */
+    static double tracesIn(
+            SourceTimes times, List<SourceFragments> sources, TraceRange extent, double limit)
+            throws InterruptedException {
+        return times.sizeIn(sources, secondsOf(extent), CountedRange::tracesOf, limit);
+    }
+
+    /** As {@link #tracesIn}, but large traces count as several. */
+    private static double sizeIn(
+            SourceTimes times, List<SourceFragments> sources, TraceRange extent, double limit)
+            throws InterruptedException {
+        return times.sizeIn(sources, secondsOf(extent), CountedRange::sizeOf, limit);
+    }
+
+    private static double sizeOf(SourceFragments source) {
+        return source.source().block().map(BlockSize::inTraces).orElse(tracesOf(source));
+    }
+
+    private static Range<Long> secondsOf(TraceRange extent) {
+        return Range.closed(extent.startSecond(), extent.endSecond());
     }
 
     static boolean isBlock(SourceFragments source) {
@@ -272,9 +283,8 @@ public final class CountedRange {
     }
 
     static Range<Long> secondsOf(SourceFragments source, long margin) {
-        long first = source.times().min() / SECOND;
-        return Range.closed(
-                first - margin, Math.max(first, source.times().max() / SECOND) + margin);
+        Range<Long> bounds = SourceTimes.boundsOf(source);
+        return Range.closed(bounds.lowerEndpoint() - margin, bounds.upperEndpoint() + margin);
     }
 
     /**
@@ -298,8 +308,9 @@ public final class CountedRange {
     }
 
     /**
-     * Estimates how many traces the given blocks and other sources have within {@code margin}
-     * seconds of a range.
+     * Guesses from their bounds how many traces the given blocks and other sources have within
+     * {@code margin} seconds of a range. A stray span makes that far too few, so it may only choose
+     * between ways to count. Results are scaled by {@link SourceTimes}.
      */
     static double traces(List<SourceFragments> sources, TraceRange extent, long margin) {
         return sources.stream()
@@ -415,7 +426,9 @@ public final class CountedRange {
 
     /** As {@link #isSmall}, but large traces count as several. */
     boolean hasFewBytes() {
-        return sampled == null && sizeOf(sources, planned) <= SMALL_TRACES;
+        return sampled == null
+                && sources.stream().mapToDouble(one -> shareIn(one, planned, 0) * sizeOf(one)).sum()
+                        <= SMALL_TRACES;
     }
 
     /**

@@ -1,5 +1,8 @@
 package io.tempo.core.index.search;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 
@@ -13,6 +16,7 @@ import java.util.Arrays;
  */
 final class TimeRanges {
     private static final int MAX_RANGES = 16;
+    private static final long SECOND_NANOS = 1_000_000_000;
     private static final long FIRST_GAP_NANOS = 60_000_000_000L;
 
     /** Start and end of each range, ascending. */
@@ -63,6 +67,13 @@ final class TimeRanges {
             }
         }
         return -1;
+    }
+
+    /** Adds the ranges to a set of closed ranges of unix seconds. */
+    void addSecondsTo(RangeSet<Long> seconds) {
+        for (int i = 0; i < bounds.length; i += 2) {
+            seconds.add(Range.closed(bounds[i] / SECOND_NANOS, bounds[i + 1] / SECOND_NANOS));
+        }
     }
 
     long memoryBytes() {

@@ -1,5 +1,8 @@
 package io.tempo.core.index.search;
 
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexFile;
@@ -34,6 +37,19 @@ public final class TimesPart implements IndexPart {
     /** The times of all row groups of a file. */
     static List<RowGroupTimes> of(IndexFile file) throws IOException {
         return file.decoded(NAME, 0, Times.class, page -> decode(page, file)).rowGroups;
+    }
+
+    /**
+     * Returns closed ranges of unix seconds that cover the starts of the spans of a file's member.
+     *
+     * @throws IOException if the file is missing or damaged
+     */
+    public static RangeSet<Long> spanSecondsOf(IndexFile file, IndexFile.Member member)
+            throws IOException {
+        RangeSet<Long> seconds = TreeRangeSet.create();
+        of(file).subList(member.firstRowGroup(), member.endRowGroup())
+                .forEach(times -> times.spanStarts().addSecondsTo(seconds));
+        return seconds;
     }
 
     private static Times decode(ByteBuffer page, IndexFile file) throws IOException {

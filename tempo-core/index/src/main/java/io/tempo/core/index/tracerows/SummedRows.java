@@ -42,6 +42,11 @@ public final class SummedRows<T extends Weighed> {
                     ErrorsByBlock::toBytes,
                     ErrorsByBlock::fromBytes);
 
+    /** The times of each member's traces, by its number in the file. */
+    public static final SummedRows<TimesByBlock> TIMES =
+            new SummedRows<>(
+                    "times", TimesByBlock.class, TimesByBlock::toBytes, TimesByBlock::fromBytes);
+
     private final String name;
     private final Class<T> type;
     private final Function<T, byte[]> encoder;

@@ -58,6 +58,8 @@ final class SummedRowsWriter {
             throws IOException {
         long maxFileBytes = LongMath.saturatedAdd(out.size(), maxBytes);
         List<Section> sections = new ArrayList<>();
+        // A member's times take at most about 100 bytes, so they need no share.
+        sections.add(new Section(SummedRows.TIMES, new TimeSum(), 1, out));
         sections.add(
                 new Section(SummedRows.ERRORS, new ErrorSum(blocks.size()), SHARE_OF_BLOCKS, out));
         for (CountPlan plan : List.of(SummedRows.REQUEST_PLAN, SummedRows.SPAN_PLAN)) {
@@ -129,6 +131,30 @@ final class SummedRowsWriter {
             if (directory.size() > 0) {
                 out.headPage(name.directory(), directory.toByteArray());
             }
+        }
+    }
+
+    private static final class TimeSum implements Sum {
+        /** The most heap for the times of a member. */
+        private static final long MEMBER_BYTES = 400;
+
+        private final Map<Integer, TraceTimes> times = new HashMap<>();
+
+        @Override
+        public void add(int member, CountTable counts, RouteSeries routes) {
+            TraceTimes.of(counts).ifPresent(own -> times.put(member, own));
+        }
+
+        @Override
+        public boolean fits(long bytes) {
+            return MEMBER_BYTES * times.size() <= bytes;
+        }
+
+        @Override
+        public byte[] finish() {
+            byte[] page = new TimesByBlock(times).toBytes();
+            times.clear();
+            return page;
         }
     }
 
