@@ -70,6 +70,7 @@ public final class DiagnosisQueries {
     private final TraceLookup lookup;
     private final SharedJoins joins;
     private final long startNanos = System.nanoTime();
+    private final SourceTimes times = new SourceTimes(this);
     private List<SourceFragments> sources;
     private Map<Object, List<HashRange>> recentHashRanges;
 
@@ -100,6 +101,11 @@ public final class DiagnosisQueries {
     public boolean mayHaveDuplicates(Bounds times) {
         return session.sources().stream()
                 .anyMatch(all -> all.onlyDuplicates(times.min(), times.max()).blocks().size() > 1);
+    }
+
+    /** When the sources have their traces. */
+    public SourceTimes times() {
+        return times;
     }
 
     /** The joins that the requests of a UI page share. */
@@ -155,9 +161,9 @@ public final class DiagnosisQueries {
                 (done, result) -> {
                     // A job on several partitions may have been split.
                     Job job = done.job();
-                    Bounds times = new Bounds(done.startNanos(), done.endNanos());
+                    Bounds bounds = new Bounds(done.startNanos(), done.endNanos());
                     answers.accept(
-                            new SourceFragments(job.tenant(), job.scope(), times, TraceIds.NONE),
+                            new SourceFragments(job.tenant(), job.scope(), bounds, TraceIds.NONE),
                             ((RowsTask) job.task()).answerOf(result).rows());
                 };
         session.run(jobs.getFirst().job().task(), jobs, merger, _ -> {});
@@ -272,7 +278,10 @@ public final class DiagnosisQueries {
         ask(
                 new SumStoredCounts(SummedRows.REQUEST_PLAN),
                 rest,
-                (block, answer) -> errors.add(numbersByKey.get(block.key()), answer.countTable()));
+                (block, answer) -> {
+                    errors.add(numbersByKey.get(block.key()), answer.countTable());
+                    times.add(block, answer.countTable());
+                });
         return errors;
     }
 

@@ -38,7 +38,7 @@ final class Model implements AutoCloseable {
                     "smallGroupBlocks", 2,
                     "fullGroupBlocks", 4,
                     "manyBlocks", 4,
-                    "commitMetadataLength", 150);
+                    "commitMetadataLength", 40);
 
     final Simulation simulation;
     final Deployment deployment;
