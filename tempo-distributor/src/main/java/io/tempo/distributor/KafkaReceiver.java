@@ -1,6 +1,5 @@
 package io.tempo.distributor;
 
-import io.tempo.core.model.SizeSettings;
 import static io.tempo.distributor.KafkaReceiverSettings.BROKER_TIME;
 
 import com.google.common.collect.Sets;
@@ -10,6 +9,7 @@ import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.KafkaReceiverConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
@@ -73,7 +73,11 @@ final class KafkaReceiver implements AutoCloseable {
     record Environment(KafkaClients clients, LongSupplier nanoClock, int maxMetadataLength) {
 
         /** Brokers refuse more than 4,096 by default ({@code offset.metadata.max.bytes}). */
-        static final Environment REAL = new Environment(KafkaClients.REAL, System::nanoTime, SizeSettings.get("commitMetadataLength", 4_000));
+        static final Environment REAL =
+                new Environment(
+                        KafkaClients.REAL,
+                        System::nanoTime,
+                        SizeSettings.get("commitMetadataLength", 4_000));
     }
 
     private final String key;

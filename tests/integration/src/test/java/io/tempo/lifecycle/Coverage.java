@@ -1,5 +1,7 @@
 package io.tempo.lifecycle;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 
@@ -32,10 +34,20 @@ final class Coverage {
                 add("expired blocks");
             } else if (key.startsWith("@index/") && key.endsWith(".idx")) {
                 add("day files");
+                if (new String(model.read(key), ISO_8859_1).contains("rollup.sums")) {
+                    add("groups with sums");
+                }
             } else if (key.endsWith("/meta.json")) {
                 lookAtBlock(model.read(key));
             }
         }
+    }
+
+    /** Whether a range, written as {@code seed:min-max}, has at most half of all hashes. */
+    private static boolean isNarrow(JsonNode range) {
+        String[] parts = range.asText().split("[:-]", -1);
+        return parts.length == 3
+                && Long.parseLong(parts[2], 16) - Long.parseLong(parts[1], 16) < 1L << 31;
     }
 
     private void lookAtBlock(byte[] content) {
@@ -43,6 +55,12 @@ final class Coverage {
             JsonNode meta = JSON.readTree(content);
             if (meta.has("replaces")) {
                 add("merged blocks");
+                if (meta.path("totalObjects").asInt() >= 20 && isNarrow(meta.path("hashRange"))) {
+                    add("merges within hash ranges");
+                }
+            }
+            if (meta.path("origin").asText().equals("deduplicated")) {
+                add("removed duplicates");
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -189,7 +189,11 @@ final class Model implements AutoCloseable {
     /** Runs all background work that is due after some time, and restarts what has crashed. */
     void tick(Duration time) {
         senders.sendLateSpansBefore(now().plus(time));
-        simulation.tick(time, random);
+        if (time.compareTo(Intervals.DEFAULT.tick) > 0) {
+            simulation.longTick(time, random);
+        } else {
+            simulation.tick(time, random);
+        }
         deployment.restartDead();
     }
 

@@ -10,6 +10,7 @@ import io.tempo.lifecycle.ModelSpan.State;
 import io.tempo.simulation.Client;
 import io.tempo.simulation.Client.Response;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,11 @@ import java.util.function.Predicate;
 /** Submits redactions, and tells the oracle what their reported states promise. */
 final class RedactionEvents {
 
-    private static final int MAX_TICKS_UNTIL_DONE = 300;
+    /** With short intervals, a redaction is done within these. */
+    private static final int SHORT_TICKS = 20;
+
+    /** A redaction waits for the remains of unfinished blocks, which are deleted after a day. */
+    private static final int MAX_TICKS_UNTIL_DONE = SHORT_TICKS + 40;
 
     private final Model model;
     private final List<Open> open = new ArrayList<>();
@@ -167,7 +172,11 @@ final class RedactionEvents {
                         "endless redaction: "
                                 + api(first.tenant).get("/api/redactions/" + first.id));
             }
-            model.run(1);
+            if (ticks < SHORT_TICKS) {
+                model.run(1);
+            } else {
+                model.tick(Duration.ofHours(1));
+            }
             follow();
         }
     }

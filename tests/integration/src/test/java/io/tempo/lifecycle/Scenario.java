@@ -1,5 +1,6 @@
 package io.tempo.lifecycle;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import io.tempo.simulation.Deployment.Mode;
@@ -31,9 +32,15 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
      * The result of a run.
      *
      * @param steps how many were begun
-     * @param log the last lines
+     * @param log of the processes and the test
+     * @param bucket after a failure, the key of each object, and the content of the JSON files
      */
-    record Outcome(Optional<Throwable> failure, int steps, Duration simulated, List<String> log) {
+    record Outcome(
+            Optional<Throwable> failure,
+            int steps,
+            Duration simulated,
+            List<String> log,
+            List<String> bucket) {
 
         /** The name of the failed check, which is the message up to its colon. */
         String failedCheck() {
@@ -100,10 +107,25 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                 failure = Optional.of(e);
             }
             return new Outcome(
-                    failure, begun, Duration.between(start, model.now()), model.simulation.log());
+                    failure,
+                    begun,
+                    Duration.between(start, model.now()),
+                    model.simulation.log(),
+                    failure.isPresent() ? describeBucket(model) : List.of());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private static List<String> describeBucket(Model model) {
+        return model.keys("").stream()
+                .map(
+                        key ->
+                                key
+                                        + (key.endsWith(".json")
+                                                ? " " + new String(model.read(key), UTF_8)
+                                                : ""))
+                .toList();
     }
 
     /**

@@ -19,6 +19,10 @@ final class RepeatedTask implements Task {
         this.due = Simulation.active().now().plus(interval.get());
     }
 
+    String name() {
+        return task.name();
+    }
+
     @Override
     public boolean isDue(Instant now) {
         return !now.isBefore(due) || Simulation.active().isAwake(task);

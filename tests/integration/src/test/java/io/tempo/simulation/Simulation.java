@@ -36,7 +36,9 @@ public final class Simulation implements AutoCloseable {
     /** A round that takes more steps has a task that never waits. */
     private static final int MAX_STEPS_OF_A_ROUND = 20_000;
 
-    private static final int KEPT_LOG_LINES = Integer.getInteger("simulation.logLines", 40);
+    private static final int KEPT_LOG_LINES = 5_000;
+
+    private static final Set<String> RENEWALS = Set.of("scheduler-lease", "blocklist-poller");
 
     private static volatile Simulation active;
 
@@ -240,6 +242,22 @@ public final class Simulation implements AutoCloseable {
                 throw new AssertionError("busy loop: tasks stay due although no time passes");
             }
         }
+    }
+
+    /**
+     * A {@link #tick} that stands for many intervals. Leases and block lists are renewed first, as
+     * they would have been meanwhile; otherwise most other tasks would refuse to work.
+     */
+    public void longTick(Duration time, Random order) {
+        advance(time);
+        for (SimulatedProcess process : processes) {
+            for (Task task : process.dueTasks(now())) {
+                if (task instanceof RepeatedTask repeated && RENEWALS.contains(repeated.name())) {
+                    runIn(process, task::step);
+                }
+            }
+        }
+        tick(Duration.ZERO, order);
     }
 
     // ---- the log ----

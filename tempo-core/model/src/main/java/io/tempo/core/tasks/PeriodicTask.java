@@ -126,6 +126,11 @@ public final class PeriodicTask implements AutoCloseable {
         }
     }
 
+    /** The name of its thread. */
+    public String name() {
+        return name;
+    }
+
     /** Why the last run failed; empty if it succeeded, or if there has been none. */
     public Optional<String> problem() {
         return Optional.ofNullable(problem);
