@@ -3,6 +3,7 @@ package io.tempo.distributor;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
+import com.google.common.io.BaseEncoding;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 
@@ -14,7 +15,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -145,7 +145,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory failed", e);
         }
-        String encoded = Base64.getEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+        String encoded = BaseEncoding.base64().omitPadding().encode(bytes.toByteArray());
         return new OffsetAndMetadata(base, BINARY + encoded);
     }
 
@@ -179,7 +179,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
     }
 
     private static TenantCommit parseBinary(long base, String encoded) {
-        CodedInputStream in = CodedInputStream.newInstance(Base64.getDecoder().decode(encoded));
+        CodedInputStream in = CodedInputStream.newInstance(BaseEncoding.base64().decode(encoded));
         SortedMap<Integer, Waiting> waiting = new TreeMap<>();
         try {
             long next = in.readUInt64();

@@ -97,7 +97,7 @@ final class ScanSample {
                 };
         SourceTimes times = diagnosis.times();
         Range<Long> seconds = Range.closed(axis.startNanos() / SECOND, axis.endNanos() / SECOND);
-        if (times.sizeIn(sources, seconds, scanned, (double) maxTraces) <= maxTraces) {
+        if (times.sizeIn(sources, seconds, scanned, maxTraces) <= maxTraces) {
             return Optional.empty();
         }
         Set<UUID> bursts = burstsAmong(sources, byBlock, plan, maxTraces / 2, diagnosis);

@@ -115,7 +115,7 @@ public final class SourceTimes {
             List<SourceFragments> sources,
             Range<Long> range,
             ToDoubleFunction<SourceFragments> size,
-            double limit)
+            long limit)
             throws InterruptedException {
         List<SourceFragments> near =
                 sources.stream().filter(one -> range.isConnected(boundsOf(one))).toList();

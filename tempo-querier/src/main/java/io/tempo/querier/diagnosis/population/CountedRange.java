@@ -183,7 +183,7 @@ public final class CountedRange {
             sources = nearMatches(sources, mayMatch, reach);
         }
         // If the indexes leave few blocks of a long range, these are read completely.
-        double few = (double) limit * sampleLimit.blocks() / SampleLimit.DEFAULT.blocks();
+        long few = (long) ((double) limit * sampleLimit.blocks() / SampleLimit.DEFAULT.blocks());
         if (sampleLimit.isForced() || (isLong && sizeIn(times, sources, extent, few) > few)) {
             TraceRange time =
                     new TraceRange(extent.startSecond(), extent.endSecond(), reach, 1, false);
@@ -237,14 +237,14 @@ public final class CountedRange {
 
     /** Estimates the traces in a range, well enough to compare them with a limit. */
     static double tracesIn(
-            SourceTimes times, List<SourceFragments> sources, TraceRange extent, double limit)
+            SourceTimes times, List<SourceFragments> sources, TraceRange extent, long limit)
             throws InterruptedException {
         return times.sizeIn(sources, secondsOf(extent), CountedRange::tracesOf, limit);
     }
 
     /** As {@link #tracesIn}, but large traces count as several. */
     private static double sizeIn(
-            SourceTimes times, List<SourceFragments> sources, TraceRange extent, double limit)
+            SourceTimes times, List<SourceFragments> sources, TraceRange extent, long limit)
             throws InterruptedException {
         return times.sizeIn(sources, secondsOf(extent), CountedRange::sizeOf, limit);
     }
