@@ -442,6 +442,29 @@ class IndexingTest {
     }
 
     @Test
+    void anUndeletableDayFileKeepsNoOther() throws IOException {
+        List<BlockMeta> blocks = new ArrayList<>(day(4, 2));
+        blocks.addAll(day(3, 2));
+        run(MINUTE);
+        String undeletable = stored().dayFiles().getFirst().key();
+        world.objects.failWhen(
+                (operation, key) -> {
+                    if (operation.equals("delete") && key.equals(undeletable)) {
+                        throw new IOException("access denied");
+                    }
+                });
+        for (BlockMeta block : blocks) {
+            server.store.delete(TENANT, block.blockId());
+        }
+        block(HOUR.multipliedBy(3));
+
+        run(MINUTE);
+
+        assertThat(stored().dayFiles()).singleElement().returns(undeletable, file -> file.key());
+        assertThat(described(published())).as("new indexes").contains(ids(world.live()));
+    }
+
+    @Test
     void dayFilesGoWhenTempoDeletesTheirBlocks() throws IOException {
         List<BlockMeta> blocks = day(3, 2);
         run(MINUTE);

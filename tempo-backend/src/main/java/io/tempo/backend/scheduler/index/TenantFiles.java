@@ -107,10 +107,13 @@ final class TenantFiles {
         catalog = catalog.without(f -> !f.isDayFile() && !existing.containsAll(f.blocks()));
         Predicate<UUID> gone =
                 block -> !existing.contains(block) && !(mergesKeepAll && blocks.isReplaced(block));
-        delete(file -> file.isDayFile() && file.blocks().stream().anyMatch(gone));
-        supersede(blocks, now);
-        publish();
-        delete(file -> !now.isBefore(superseded.getOrDefault(file, now).plus(GRACE)));
+        try {
+            delete(file -> file.isDayFile() && file.blocks().stream().anyMatch(gone));
+        } finally {
+            supersede(blocks, now);
+            publish();
+            delete(file -> !now.isBefore(superseded.getOrDefault(file, now).plus(GRACE)));
+        }
     }
 
     /** Takes the day files out of the catalog whose live blocks are all in other files. */
@@ -144,7 +147,11 @@ final class TenantFiles {
         return file.blocks().stream().anyMatch(b -> !blocks.isLive(b) && !blocks.isReplaced(b));
     }
 
-    /** Deletes files, also superseded ones. */
+    /**
+     * Deletes files, also superseded ones.
+     *
+     * @throws IOException the first failure, after the other files are deleted
+     */
     void delete(Predicate<IndexEntry> unwanted) throws IOException {
         List<IndexEntry> files =
                 Stream.concat(catalog.entries().stream(), superseded.keySet().stream())
@@ -152,16 +159,24 @@ final class TenantFiles {
                         .distinct()
                         .toList();
         Set<IndexEntry> deleted = new HashSet<>();
-        try {
-            for (IndexEntry file : files) {
+        IOException failure = null;
+        for (IndexEntry file : files) {
+            try {
                 store.delete(file);
                 superseded.remove(file);
                 deleted.add(file);
+            } catch (IOException e) {
+                failure = failure == null ? e : failure;
+                if (Thread.currentThread().isInterrupted()) {
+                    break;
+                }
             }
-        } finally {
-            if (!deleted.isEmpty()) {
-                catalog = catalog.without(deleted::contains);
-            }
+        }
+        if (!deleted.isEmpty()) {
+            catalog = catalog.without(deleted::contains);
+        }
+        if (failure != null) {
+            throw failure;
         }
     }
 

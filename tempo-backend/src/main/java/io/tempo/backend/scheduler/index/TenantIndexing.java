@@ -152,13 +152,17 @@ final class TenantIndexing {
      */
     synchronized void update(boolean maySurvey) throws IOException {
         KnownBlocks known = parts.blocks().known(tenant);
-        if (maySurvey && files.isSurveyDue(monotonic())) {
-            files.survey(known, monotonic());
-        }
-        if (files.catalog().isPresent()) {
-            files.update(known, !parts.compaction().dropsTraces(tenant), monotonic());
-            parts.sizes().indexed(tenant, files.catalog().orElseThrow(), known.blocks());
-            failures.keySet().retainAll(known.blocks().ids());
+        try {
+            if (maySurvey && files.isSurveyDue(monotonic())) {
+                files.survey(known, monotonic());
+            }
+        } finally {
+            // A survey also fails if a single file cannot be deleted.
+            if (files.catalog().isPresent()) {
+                files.update(known, !parts.compaction().dropsTraces(tenant), monotonic());
+                parts.sizes().indexed(tenant, files.catalog().orElseThrow(), known.blocks());
+                failures.keySet().retainAll(known.blocks().ids());
+            }
         }
     }
 
