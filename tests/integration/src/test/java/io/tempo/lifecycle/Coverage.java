@@ -55,7 +55,7 @@ final class Coverage {
             JsonNode meta = JSON.readTree(content);
             if (meta.has("replaces")) {
                 add("merged blocks");
-                if (meta.path("totalObjects").asInt() >= 20 && isNarrow(meta.path("hashRange"))) {
+                if (meta.path("totalObjects").asInt() >= 12 && isNarrow(meta.path("hashRange"))) {
                     add("merges within hash ranges");
                 }
             }

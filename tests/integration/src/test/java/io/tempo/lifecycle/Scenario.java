@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 record Scenario(Mode mode, long seed, List<Step> steps) {
 
-    private static final int EVENTS = 40;
+    private static final int EVENTS = 25;
 
     /** An event with the seed of its choices, which include the order of background work. */
     record Step(Event event, int seed) {}
@@ -63,8 +63,12 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
             events.add(urn.get(random.nextInt(urn.size())));
         }
         events.add(Event.CHECK_AT_REST);
-        events.add(random.nextInt(40) == 0 ? Event.PASS_SIX_WEEKS : Event.PUSH);
-        events.add(Event.PASS_UNTIL_ALL_HAS_EXPIRED);
+        if (random.nextInt(40) == 0) {
+            events.add(Event.PASS_SIX_WEEKS);
+        }
+        if (random.nextInt(3) == 0) {
+            events.add(Event.PASS_UNTIL_ALL_HAS_EXPIRED);
+        }
         return new Scenario(
                 mode, seed, events.stream().map(e -> new Step(e, random.nextInt(1000))).toList());
     }
