@@ -33,7 +33,7 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
      *
      * @param steps how many were begun
      * @param log of the processes and the test
-     * @param bucket after a failure, the key of each object, and the content of the JSON files
+     * @param bucket at the end: the key of each object, and the content of the JSON files
      */
     record Outcome(
             Optional<Throwable> failure,
@@ -73,12 +73,20 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                 mode, seed, events.stream().map(e -> new Step(e, random.nextInt(1000))).toList());
     }
 
-    /** Reads a text such as {@code MONOLITHIC,7,PUSH:12,KILL:3,QUERY:0}. */
+    /**
+     * Reads a text such as {@code MONOLITHIC,7,PUSH:12,KILL:3,QUERY}. Without events, it stands for
+     * those that the seed generates.
+     */
     static Scenario parse(String text) {
         List<String> parts = List.of(text.strip().split("\\s*,\\s*", -1));
+        Mode mode = Mode.valueOf(parts.get(0));
+        long seed = Long.parseLong(parts.get(1));
+        if (parts.size() == 2) {
+            return generate(mode, seed);
+        }
         return new Scenario(
-                Mode.valueOf(parts.get(0)),
-                Long.parseLong(parts.get(1)),
+                mode,
+                seed,
                 parts.stream()
                         .skip(2)
                         .map(part -> (part + ":0").split(":", -1))
@@ -115,7 +123,7 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                     begun,
                     Duration.between(start, model.now()),
                     model.simulation.log(),
-                    failure.isPresent() ? describeBucket(model) : List.of());
+                    describeBucket(model));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -129,6 +137,8 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                                         + (key.endsWith(".json")
                                                 ? " " + new String(model.read(key), UTF_8)
                                                 : ""))
+                // The scheduler's state names the temporary folder, which differs between runs.
+                .map(line -> line.replaceAll("simulation-[0-9]+", "simulation"))
                 .toList();
     }
 

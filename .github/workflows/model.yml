@@ -1,0 +1,24 @@
+name: Model test
+
+on:
+  schedule:
+    - cron: '41 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  fresh-seeds:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 100
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25, cache: maven}
+      - run: >
+          ./mvnw -B -pl tests/integration -am test -Dtest='LifecycleModelTest#freshSeeds'
+          -Dtest.seed=random -Dmodel.minutes=60
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with: {name: model-test-log, path: tests/integration/target/model-*.log}
