@@ -1,5 +1,7 @@
 package io.tempo.lifecycle;
 
+import org.apache.kafka.clients.admin.MemberToRemove;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.util.concurrent.Futures;
@@ -71,7 +73,7 @@ final class FaultEvents {
                                     && key.contains("/")
                                     && writesLeft[0]-- == 0);
         }
-        model.flush();
+        model.run(8);
         model.deployment.processes().forEach(SimulatedProcess::resume);
     }
 
@@ -95,11 +97,21 @@ final class FaultEvents {
         SimulatedProcess builder = model.pick(model.deployment.processes("block-builder"));
         builder.pauseAt((operation, _) -> operation.equals("create"));
         model.senders.push();
-        model.runFor(Duration.ofMinutes(30));
+        model.run(8);
+        if (builder.isPaused()) {
+            endMembership(builder.name());
+        }
+        model.runFor(Duration.ofMinutes(6));
         model.redactions.redactById();
         model.pass(Duration.ofHours(model.pick(List.of(4, 28))));
         builder.resume();
         model.oracle.disturb();
+    }
+
+    /** As when its session times out. Block-builders with fixed partitions are no members. */
+    private void endMembership(String builder) {
+        var member = new RemoveMembersFromConsumerGroupOptions(Set.of(new MemberToRemove(builder)));
+        model.topic.admin().removeMembersFromConsumerGroup("block-builder", member);
     }
 
     /** Another scheduler takes over, and the first wakes up with its old state and jobs. */
@@ -150,14 +162,8 @@ final class FaultEvents {
         model.senders.retryNoEarlierRequest();
         model.topic.awaitConsumed();
         if (partitions < 8 && model.random.nextBoolean()) {
-            String address = model.simulation.kafka().address();
             NewPartitions more = NewPartitions.increaseTo(++partitions);
-            Futures.getUnchecked(
-                    model.simulation
-                            .kafka()
-                            .admin(Map.of("bootstrap.servers", address))
-                            .createPartitions(Map.of(Deployment.SPAN_LOG, more))
-                            .all());
+            Futures.getUnchecked(model.topic.admin().createPartitions(Map.of(Deployment.SPAN_LOG, more)).all());
         } else {
             model.setShardSize(model.random.nextInt(4));
         }

@@ -25,6 +25,7 @@ final class Model implements AutoCloseable {
     /** Background tasks run once for each tick. Longer ticks are cheaper, and less exact. */
     static final Duration LONG_TICK = Duration.ofHours(2);
 
+    private static final int MAX_TICKS_TO_FLUSH = 40;
     private static final int QUIET_TICKS = 12;
     private static final int MAX_TICKS_UNTIL_REST = 400;
 
@@ -111,10 +112,6 @@ final class Model implements AutoCloseable {
         return TENANTS.get(random.nextInt(6) == 0 ? 1 : 0);
     }
 
-    boolean isMonolithic() {
-        return deployment.mode() == Mode.MONOLITHIC;
-    }
-
     Instant now() {
         return simulation.now();
     }
@@ -189,7 +186,7 @@ final class Model implements AutoCloseable {
     /** Runs all background work that is due after some time, and restarts what has crashed. */
     void tick(Duration time) {
         senders.sendLateSpansBefore(now().plus(time));
-        if (time.compareTo(Intervals.DEFAULT.tick) > 0) {
+        if (time.compareTo(intervals.tick) > 0) {
             simulation.longTick(time, random);
         } else {
             simulation.tick(time, random);
@@ -205,7 +202,9 @@ final class Model implements AutoCloseable {
     }
 
     void runFor(Duration time) {
-        run((int) time.dividedBy(intervals.tick) + 1);
+        for (long ticks = time.dividedBy(Intervals.DEFAULT.tick); ticks >= 0; ticks--) {
+            tick(Intervals.DEFAULT.tick);
+        }
     }
 
     /** Runs only a part of the due work, so that the next event meets it half done. */
@@ -218,14 +217,17 @@ final class Model implements AutoCloseable {
         deployment.restartDead();
     }
 
-    /** Runs until the spans that were acknowledged so far have had time to reach the bucket. */
+    /** Runs until the acknowledged spans are in the bucket, which a paused process can prevent. */
     void flush() {
-        run(isMonolithic() ? 5 : 8);
+        for (int ticks = 0; ticks < MAX_TICKS_TO_FLUSH && !storage.areAllStored(); ticks += 2) {
+            run(2);
+        }
     }
 
     /** Runs until the workers get no more jobs. Without input, that time must come. */
     void runUntilRest() {
         senders.sendLateSpansBefore(Instant.MAX);
+        flush();
         for (int ticks = 0, quiet = 0; quiet < QUIET_TICKS; ticks++) {
             if (ticks == MAX_TICKS_UNTIL_REST) {
                 throw new AssertionError("endless work: workers get jobs without any input");
@@ -241,6 +243,8 @@ final class Model implements AutoCloseable {
         senders.sendLateSpansBefore(Instant.MAX);
         tempo2.storeHeldBlocks();
         flush();
+        // Block-builders commit, and live-stores learn of it.
+        run(2);
         for (long tick = 1; tick <= Math.ceilDiv(time.toMinutes(), LONG_TICK.toMinutes()); tick++) {
             tick(LONG_TICK);
             redactions.follow();

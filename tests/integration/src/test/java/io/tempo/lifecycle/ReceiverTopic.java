@@ -74,6 +74,10 @@ final class ReceiverTopic {
                 "distributor.receivers.kafka.traces.topics", List.of(TOPIC));
     }
 
+    Admin admin() {
+        return admin;
+    }
+
     // ---- events ----
 
     void produce() {

@@ -1,5 +1,7 @@
 package io.tempo.lifecycle;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.tempo.simulation.SimulatedProcess;
 
 import java.time.Duration;
@@ -75,6 +77,19 @@ final class StorageChecks {
                 throw new AssertionError("deleted: %s is in no block".formatted(span));
             }
         }
+    }
+
+    /** Whether each span that must be kept is in a published block. */
+    boolean areAllStored() {
+        Map<String, SortedSet<String>> holders = holders();
+        Set<String> keys = new HashSet<>(model.keys(""));
+        return model.oracle
+                .spans()
+                .filter(span -> model.oracle.mustBeVisible(span))
+                .allMatch(
+                        span ->
+                                blocks(holders, span).stream()
+                                        .anyMatch(block -> keys.contains(block + "meta.json")));
     }
 
     /** The folders in the bucket whose Parquet file has a span. */

@@ -1,5 +1,7 @@
 package io.tempo.simulation;
 
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import java.util.HashMap;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -24,7 +26,10 @@ public final class IoInterceptors {
             new KafkaClients() {
                 @Override
                 public Consumer<byte[], byte[]> consumer(Map<String, Object> settings) {
-                    return kafkaFor(settings).consumer(settings);
+                    // A long tick stands for many polls, so it must not end a group membership.
+                    Map<String, Object> patient = new HashMap<>(settings);
+                    patient.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, Integer.MAX_VALUE);
+                    return kafkaFor(settings).consumer(patient);
                 }
 
                 @Override

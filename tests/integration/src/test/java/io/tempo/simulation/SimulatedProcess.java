@@ -129,6 +129,10 @@ public final class SimulatedProcess {
         paused = true;
     }
 
+    public boolean isPaused() {
+        return paused;
+    }
+
     /** Ends a pause, and cancels the pause or crash that has not happened yet. */
     public void resume() {
         paused = false;
