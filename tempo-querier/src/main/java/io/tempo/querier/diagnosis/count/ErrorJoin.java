@@ -224,9 +224,12 @@ final class ErrorJoin {
             linkToOrigin(above, span, handsUp ? below : -1, dropped);
         } else if (handsUp) {
             // The child failed, but no error began in its parent. That is certain to be a handled
-            // error only if the parent explicitly reports success.
+            // error only if the parent explicitly reports success. The rows lack the text of a
+            // callee that only passed the error on, which may say that the request was cancelled.
             isSure &=
                     type.reportsSuccess()
+                            && (span.type().isOutgoing()
+                                    || SpanRows.shortId(errors.get(below).spanId()) == span.id())
                             && span.type().kind() != SpanKind.INTERNAL
                             && !errors.get(below).has(Verdict.Trait.CANCELLATION)
                             && !errors.get(below).has(Verdict.Trait.UNCERTAIN)

@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.count;
 
+import io.tempo.core.testing.Seeds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
@@ -24,7 +25,7 @@ import java.util.stream.Collectors;
 
 /**
  * Compares the join of a split trace with the rows of the whole trace, which have the verdict of
- * {@code Cause}. {@code -Dseed} and {@code -Dtrees} choose other random trees.
+ * {@code Cause}. {@code -Dtest.seed} and {@code -Dtrees} choose other random trees.
  */
 class ErrorJoinProperties {
     private static final int TREES = Integer.getInteger("trees", 2_000);
@@ -40,7 +41,7 @@ class ErrorJoinProperties {
                     "context canceled",
                     "connection reset");
 
-    private final Random random = new Random(Long.getLong("seed", 1));
+    private final Random random = new Random(Seeds.ofRun());
 
     @Test
     void aSureVerdictIsThatOfTheWholeTrace() throws Exception {
@@ -85,7 +86,13 @@ class ErrorJoinProperties {
         Call work = in(1, SpanKind.SPAN_KIND_INTERNAL, "mail", "", send);
         Call consumer = in(0, SpanKind.SPAN_KIND_CONSUMER, "mail", "", work);
         Call producer = in(0, SpanKind.SPAN_KIND_PRODUCER, "web", "", consumer);
+        // Only the text of the span that passes the error on says that the request was cancelled.
+        Call origin = in(1, SpanKind.SPAN_KIND_SERVER, "shelf", "no stock");
+        Call passing = in(1, SpanKind.SPAN_KIND_CLIENT, "stock", "context canceled", origin);
+        Call callee = in(1, SpanKind.SPAN_KIND_SERVER, "stock", "context canceled", passing);
+        Call unaware = in(0, SpanKind.SPAN_KIND_CLIENT, "web", "", callee).ok();
         return List.of(
+                in(0, SpanKind.SPAN_KIND_SERVER, "web", "", unaware).ok(),
                 in(0, SpanKind.SPAN_KIND_SERVER, "web", "timeout", call)
                         .with("http.status_code", "500"),
                 in(0, SpanKind.SPAN_KIND_SERVER, "web", "", producer).ok());
