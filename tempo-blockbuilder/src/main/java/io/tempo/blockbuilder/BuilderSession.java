@@ -232,13 +232,8 @@ final class BuilderSession implements AutoCloseable {
         for (Ended ended : sections) {
             attempt(ended.partition, () -> prepare(ended)).ifPresent(writings::add);
         }
-        try {
-            Concurrently.forEach(writings, writings.size(), writing -> writing.blocks.run());
-        } catch (IOException interrupted) {
-            // Failures of the writing itself are in the results.
-            Thread.interrupted();
-            throw new InterruptedException(interrupted.getMessage());
-        }
+        // Failures of the writing itself are in the results.
+        Concurrently.forEachInterruptibly(writings, writings.size(), writing -> writing.blocks.run());
         for (Writing writing : writings) {
             attempt(
                     writing.ended.partition,

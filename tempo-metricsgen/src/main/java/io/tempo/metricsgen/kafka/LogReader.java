@@ -1,6 +1,5 @@
 package io.tempo.metricsgen.kafka;
 
-import com.google.common.base.Throwables;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -30,8 +29,6 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -319,22 +316,14 @@ public final class LogReader implements AutoCloseable {
     private void takeAll() throws InterruptedException {
         List<LogPartition> fetched =
                 partitions.keySet().stream().filter(p -> !p.isEmpty()).toList();
-        try {
-            Concurrently.forEach(
-                    fetched,
-                    Runtime.getRuntime().availableProcessors(),
-                    partition ->
-                            partitions
-                                    .get(partition)
-                                    .repeats
-                                    .ifPresent(repeats -> take(partition, repeats)));
-        } catch (IOException e) {
-            if (Thread.interrupted()) {
-                throw new InterruptedException(e.getMessage());
-            }
-            Throwables.throwIfUnchecked(e.getCause());
-            throw new UncheckedIOException(e);
-        }
+        Concurrently.forEachInterruptibly(
+                fetched,
+                Runtime.getRuntime().availableProcessors(),
+                partition ->
+                        partitions
+                                .get(partition)
+                                .repeats
+                                .ifPresent(repeats -> take(partition, repeats)));
     }
 
     private void take(LogPartition partition, RepeatedRecords repeats) {

@@ -100,7 +100,7 @@ final class ScanSample {
         if (times.sizeIn(sources, seconds, scanned, maxTraces) <= maxTraces) {
             return Optional.empty();
         }
-        Set<UUID> bursts = burstsAmong(sources, byBlock, plan, maxTraces / 2, diagnosis);
+        Set<UUID> bursts = blocksToReadWhole(sources, byBlock, plan, maxTraces / 2, diagnosis);
         ScanSample sample = new ScanSample(axis, scans, bursts, times);
         double traces = Arrays.stream(sample.allTraces).sum();
         sample.draw((int) Math.clamp(sample.stored.size() * (maxTraces / traces), 1, MAX_SCANS));
@@ -115,7 +115,7 @@ final class ScanSample {
      * Reads the errors and the times of the blocks. Returns the selected blocks and those with the
      * worst bursts of errors, until they have so many traces.
      */
-    private static Set<UUID> burstsAmong(
+    private static Set<UUID> blocksToReadWhole(
             List<SourceFragments> sources,
             ListMultimap<UUID, PlannedJob> byBlock,
             MetricsPlan plan,

@@ -390,7 +390,7 @@ overrides:
                     .setSeverityNumber(SeverityNumber.SEVERITY_NUMBER_ERROR)
                     .addAttributes(ReleaseStore.attribute("exception.type", "OutOfStock"));
             byte[] body = logs.build().toByteArray();
-            var response = client.post("/v1/logs", "application/x-protobuf", body, headers(tenant));
+            var response = client.post("/v1/logs", TempoClient.OTLP, body, headers(tenant));
             assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
             send(tenant, 1, 4);
         }

@@ -1,7 +1,10 @@
 package io.tempo.core.storage;
 
+import com.google.common.base.Throwables;
+
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -10,6 +13,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 
 /** Runs blocking work for each of some items, a few at the same time. */
 public final class Concurrently {
@@ -20,6 +24,24 @@ public final class Concurrently {
     }
 
     private Concurrently() {}
+
+    /**
+     * As {@link #forEach}, for work without checked exceptions.
+     *
+     * @throws InterruptedException if the calling thread is interrupted while it waits
+     */
+    public static <T> void forEachInterruptibly(Collection<T> items, int most, Consumer<T> work)
+            throws InterruptedException {
+        try {
+            forEach(items, most, work::accept);
+        } catch (IOException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException(e.getMessage());
+            }
+            Throwables.throwIfUnchecked(e.getCause());
+            throw new UncheckedIOException(e);
+        }
+    }
 
     /**
      * Returns when all work is done; throws the first failure then.
