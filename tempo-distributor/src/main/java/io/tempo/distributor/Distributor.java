@@ -80,7 +80,7 @@ public final class Distributor {
         this.logRecords = new LogRecordCounts(registry);
     }
 
-    /** What this process has received, truncated and refused, by service; see {@code api.md}. */
+    /** What this process has received, truncated and refused, by service; see {@code docs/api}. */
     public JsonNode status() {
         ObjectNode status = services.toJson();
         status.set("logRecords", logRecords.toJson());

@@ -10,8 +10,9 @@ import picocli.CommandLine;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
-/** Checks that {@code docs/api.md} has every route, and {@code docs/cli.md} every command. */
+/** Checks that {@code docs/api} has every route, and {@code docs/cli.md} every command. */
 class ApiDocumentationTest {
 
     private static String document(String name) throws Exception {
@@ -32,7 +33,12 @@ class ApiDocumentationTest {
                             .toList();
         }
         assertThat(paths).hasSizeGreaterThan(15);
-        String document = document("api.md");
+        StringBuilder document = new StringBuilder(document("api.md"));
+        try (Stream<Path> pages = Files.list(Path.of("../../docs/api"))) {
+            for (Path page : pages.toList()) {
+                document.append(Files.readString(page));
+            }
+        }
         for (String path : paths) {
             String written = path;
             if (path.startsWith("/tempopb.StreamingQuerier/")) {
