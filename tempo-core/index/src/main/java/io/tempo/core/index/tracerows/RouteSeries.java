@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
@@ -50,15 +51,22 @@ public final class RouteSeries implements Weighed {
 
     static final int KEY_BYTES = 400;
 
+    /**
+     * When {@link #fits} checks the size, a series key counts as this many cells (the sums of one
+     * step and bucket), since it takes as much memory.
+     */
+    private static final int CELLS_PER_KEY = 30;
+
     /** Cells are packed in parts of this many, since they take ten times the memory until then. */
     private static final int PART_CELLS = 1 << 12;
 
-    private static final int SERIES = 0;
-    private static final int STEP = 1;
-    private static final int BUCKET = 2;
-    private static final int REQUESTS = 3;
-    private static final int CALLS = 4;
-    private static final int MICROS = 5;
+    // The columns of the cells.
+    static final int SERIES = 0;
+    static final int STEP = 1;
+    static final int BUCKET = 2;
+    static final int REQUESTS = 3;
+    static final int CALLS = 4;
+    static final int MICROS = 5;
     private static final int COLUMNS = 6;
 
     private final int stepSeconds;
@@ -90,11 +98,8 @@ public final class RouteSeries implements Weighed {
         this.keys = keys;
         this.cells = cells;
         firstCells = new int[keys.size() + 1];
-        for (int series = 1, cell = 0; series < firstCells.length; series++) {
-            while (cell < cells.rows() && cells.get(SERIES, cell) < series) {
-                cell++;
-            }
-            firstCells[series] = cell;
+        for (int series = 1; series < firstCells.length; series++) {
+            firstCells[series] = cells.firstAtLeast(SERIES, series);
         }
     }
 
@@ -104,6 +109,17 @@ public final class RouteSeries implements Weighed {
         this.keys = keys;
         this.cells = cells;
         this.firstCells = firstCells;
+    }
+
+    /** Returns series from the columns of their sorted cells; see {@link PackedColumns#ofColumns}. */
+    static RouteSeries ofColumns(
+            int stepSeconds, List<SeriesKey> keys, int cells, IntFunction<long[]> columns) {
+        return new RouteSeries(stepSeconds, keys, PackedColumns.ofColumns(cells, COLUMNS, columns));
+    }
+
+    /** Returns whether so many keys and cells take no more memory than {@code maxCells} cells. */
+    static boolean fits(int keys, int cells, int maxCells) {
+        return cells + (long) CELLS_PER_KEY * keys <= maxCells;
     }
 
     /** Computes the series of all traces of a table. */
@@ -144,7 +160,7 @@ public final class RouteSeries implements Weighed {
     /** Adds up series under their new names; empty if the sum does not fit. */
     private static Optional<RouteSeries> sum(
             List<RouteSeries> all, RareNames names, int stepSeconds, int maxCells) {
-        RareNames.Renamed renamed = names.rename(maxCells / Builder.CELLS_PER_KEY).orElse(null);
+        RareNames.Renamed renamed = names.rename(maxCells / CELLS_PER_KEY).orElse(null);
         if (renamed == null) {
             return Optional.empty();
         }
@@ -162,7 +178,7 @@ public final class RouteSeries implements Weighed {
             }
         }
         List<PackedColumns> parts = new ArrayList<>();
-        long room = maxCells - (long) Builder.CELLS_PER_KEY * renamed.keys().size();
+        long room = maxCells - (long) CELLS_PER_KEY * renamed.keys().size();
         for (int at = 0, series = 0; at < order.length && room >= 0; ) {
             Builder part = new Builder(stepSeconds);
             int first = series;
@@ -234,6 +250,30 @@ public final class RouteSeries implements Weighed {
         return cells.rows();
     }
 
+    /** Returns the {@link #cellCount} in steps of {@code seconds}, a multiple of the own step. */
+    int cellCountIn(int seconds) {
+        int stepsInOne = seconds / stepSeconds;
+        if (stepsInOne == 1) {
+            return cellCount();
+        }
+        int count = 0;
+        for (int series = 0; series < keys.size(); series++) {
+            long endStep = 0;
+            long buckets = 0;
+            for (int cell = firstCells[series]; cell < firstCells[series + 1]; cell++) {
+                long step = cells.get(STEP, cell);
+                if (step >= endStep) {
+                    endStep = step - step % stepsInOne + stepsInOne;
+                    count += Long.bitCount(buckets);
+                    buckets = 0;
+                }
+                buckets |= 1L << cells.getInt(BUCKET, cell);
+            }
+            count += Long.bitCount(buckets);
+        }
+        return count;
+    }
+
     /** Returns the number of stored requests in one series. */
     long requests(int series) {
         long requests = 0;
@@ -288,12 +328,6 @@ public final class RouteSeries implements Weighed {
         private static final int BUCKET_BITS = 6;
         private static final int STEP_BITS = 33;
 
-        /**
-         * When {@link #fits} checks the size, a series key counts as this many cells (the sums of
-         * one step and bucket), since it takes as much memory.
-         */
-        private static final int CELLS_PER_KEY = 30;
-
         private final int stepSeconds;
         private final List<SeriesKey> keys = new ArrayList<>();
 
@@ -344,7 +378,7 @@ public final class RouteSeries implements Weighed {
         }
 
         boolean fits(int maxCells) {
-            return positions.size() + (long) CELLS_PER_KEY * keys.size() <= maxCells;
+            return RouteSeries.fits(keys.size(), positions.size(), maxCells);
         }
 
         private int seriesOf(int cell) {

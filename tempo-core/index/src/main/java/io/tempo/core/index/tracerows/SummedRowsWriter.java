@@ -71,7 +71,7 @@ final class SummedRowsWriter {
                     step == SummedRows.ROUTE_STEPS.getLast()
                             ? SHARE_OF_BLOCKS
                             : SHARE_OF_FINE_ROUTES;
-            sections.add(new Section(SummedRows.routes(step), new RouteSum(step), share, out));
+            sections.add(new Section(SummedRows.routes(step), new SeriesSum(step), share, out));
         }
         long sumBytes = Math.min(MAX_SUM_BYTES, memoryBytes / sections.size());
         for (int member = 0; member < blocks.size(); member++) {
@@ -210,24 +210,18 @@ final class SummedRowsWriter {
         }
     }
 
-    private static final class RouteSum implements Sum {
+    private static final class SeriesSum implements Sum {
         private final int stepSeconds;
-        private final Map<SeriesKey, Integer> numbers = new HashMap<>();
-        private RouteSeries.Builder sum;
+        private RouteSum sum;
 
-        RouteSum(int stepSeconds) {
+        SeriesSum(int stepSeconds) {
             this.stepSeconds = stepSeconds;
-            sum = new RouteSeries.Builder(stepSeconds);
+            sum = new RouteSum(stepSeconds);
         }
 
         @Override
         public void add(int member, CountTable counts, RouteSeries routes) {
-            for (int series = 0; series < routes.keys().size(); series++) {
-                sum.add(
-                        numbers.computeIfAbsent(routes.keys().get(series), sum::append),
-                        routes,
-                        series);
-            }
+            sum.add(routes);
         }
 
         @Override
@@ -238,8 +232,7 @@ final class SummedRowsWriter {
         @Override
         public byte[] finish() {
             byte[] page = SummedRows.toBytes(sum.build());
-            numbers.clear();
-            sum = new RouteSeries.Builder(stepSeconds);
+            sum = new RouteSum(stepSeconds);
             return page;
         }
     }
