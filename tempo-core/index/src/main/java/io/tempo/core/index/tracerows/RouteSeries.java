@@ -111,7 +111,9 @@ public final class RouteSeries implements Weighed {
         this.firstCells = firstCells;
     }
 
-    /** Returns series from the columns of their sorted cells; see {@link PackedColumns#ofColumns}. */
+    /**
+     * Returns series from the columns of their sorted cells; see {@link PackedColumns#ofColumns}.
+     */
     static RouteSeries ofColumns(
             int stepSeconds, List<SeriesKey> keys, int cells, IntFunction<long[]> columns) {
         return new RouteSeries(stepSeconds, keys, PackedColumns.ofColumns(cells, COLUMNS, columns));

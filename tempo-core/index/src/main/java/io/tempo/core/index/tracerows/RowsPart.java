@@ -77,6 +77,11 @@ public final class RowsPart implements IndexPart {
         return index.decode(ROUTES, 0, page -> RouteSeries.read(new PageInput(page)));
     }
 
+    /** Returns the number of bytes that {@link #routes} reads. */
+    static int routesBytes(IndexFile index) {
+        return index.pageBytes(ROUTES, 0);
+    }
+
     @Override
     public Builder builder(BlockReader block, long memoryBytes) {
         return new Builder() {

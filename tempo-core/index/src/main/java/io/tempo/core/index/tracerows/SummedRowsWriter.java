@@ -41,11 +41,35 @@ final class SummedRowsWriter {
     /** The heap of a cell while route series are added up. */
     private static final int CELL_BYTES = 72;
 
+    /**
+     * How far the estimated size of a page must exceed its room for the page to be left out without
+     * being computed. A cell of a longer step has larger numbers, but a more predictable position,
+     * so it may compress better than the block's own.
+     */
+    private static final int ESTIMATE_MARGIN = 2;
+
     private SummedRowsWriter() {}
+
+    /**
+     * The limits of the page that a member is added to.
+     *
+     * @param sumBytes the heap beyond which the page is closed
+     * @param bytesNow the stored size that it may have if it is closed after this member
+     * @param bytesAtEnd the same if it is closed after the last member
+     */
+    private record Room(long sumBytes, double bytesNow, double bytesAtEnd) {}
 
     /** The sum of the members of one page. */
     private interface Sum {
         void add(int member, CountTable counts, RouteSeries routes);
+
+        /**
+         * Empties this sum and returns true if a page with the given member would be far too large
+         * to be stored.
+         */
+        default boolean discardIfTooLarge(IndexFile block, RouteSeries routes, Room room) {
+            return false;
+        }
 
         boolean fits(long bytes);
 
@@ -74,6 +98,8 @@ final class SummedRowsWriter {
             sections.add(new Section(SummedRows.routes(step), new SeriesSum(step), share, out));
         }
         long sumBytes = Math.min(MAX_SUM_BYTES, memoryBytes / sections.size());
+        long laterBytes =
+                blocks.stream().filter(RowsPart::isIn).mapToLong(SummedRowsWriter::dataBytes).sum();
         for (int member = 0; member < blocks.size(); member++) {
             out.checkCancelled();
             IndexFile block = blocks.get(member);
@@ -82,11 +108,17 @@ final class SummedRowsWriter {
             }
             CountTable counts = RowsPart.sums(block);
             RouteSeries routes = RowsPart.routes(block);
+            laterBytes -= dataBytes(block);
             for (Section section : sections) {
+                section.spareBytes += section.share * (double) dataBytes(block);
+                double bytesAtEnd = section.spareBytes + section.share * (double) laterBytes;
+                Room room = new Room(sumBytes, section.spareBytes, bytesAtEnd);
+                if (section.sum.discardIfTooLarge(block, routes, room)) {
+                    section.members.clear();
+                    continue;
+                }
                 section.sum.add(member, counts, routes);
                 section.members.set(member);
-                section.spareBytes +=
-                        section.share * (double) block.members().getFirst().dataBytes();
                 if (!section.sum.fits(sumBytes)) {
                     section.endPage(maxFileBytes);
                 }
@@ -95,6 +127,10 @@ final class SummedRowsWriter {
         for (Section section : sections) {
             section.finish(maxFileBytes);
         }
+    }
+
+    private static long dataBytes(IndexFile block) {
+        return block.members().getFirst().dataBytes();
     }
 
     private static final class Section {
@@ -224,9 +260,31 @@ final class SummedRowsWriter {
             sum.add(routes);
         }
 
+        /** The page has at least the member's cells, at about their size in its own index. */
+        @Override
+        public boolean discardIfTooLarge(IndexFile block, RouteSeries routes, Room room) {
+            double ownBytes = RowsPart.routesBytes(block);
+            if (ownBytes <= ESTIMATE_MARGIN * room.bytesNow) {
+                return false;
+            }
+            int cells = routes.cellCountIn(stepSeconds);
+            double estimate = ownBytes * cells / Math.max(1, routes.cellCount());
+            boolean isLast =
+                    !RouteSeries.fits(routes.keys().size(), cells, maxCells(room.sumBytes));
+            if (estimate <= ESTIMATE_MARGIN * (isLast ? room.bytesNow : room.bytesAtEnd)) {
+                return false;
+            }
+            sum = new RouteSum(stepSeconds);
+            return true;
+        }
+
+        private static int maxCells(long bytes) {
+            return (int) (bytes / CELL_BYTES);
+        }
+
         @Override
         public boolean fits(long bytes) {
-            return sum.fits((int) (bytes / CELL_BYTES));
+            return sum.fits(maxCells(bytes));
         }
 
         @Override
