@@ -1,6 +1,5 @@
 package io.tempo.metricsgen.kafka;
 
-
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;

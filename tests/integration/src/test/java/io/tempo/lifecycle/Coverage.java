@@ -28,12 +28,9 @@ final class Coverage {
     /** Notes what the bucket has now. */
     void look(Model model) {
         for (String key : model.keys("")) {
-            if (key.endsWith("/spans.idx")) {
-                add("block indexes");
-            } else if (key.endsWith("/expired.json")) {
+            if (key.endsWith("/expired.json")) {
                 add("expired blocks");
             } else if (key.startsWith("@index/") && key.endsWith(".idx")) {
-                add("day files");
                 if (new String(model.read(key), ISO_8859_1).contains("rollup.sums")) {
                     add("groups with sums");
                 }

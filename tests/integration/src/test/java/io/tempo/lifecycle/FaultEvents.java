@@ -1,7 +1,5 @@
 package io.tempo.lifecycle;
 
-import org.apache.kafka.clients.admin.MemberToRemove;
-import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.util.concurrent.Futures;
@@ -11,11 +9,14 @@ import io.tempo.simulation.Deployment;
 import io.tempo.simulation.Machine;
 import io.tempo.simulation.SimulatedProcess;
 
+import org.apache.kafka.clients.admin.MemberToRemove;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,6 @@ import java.util.function.Predicate;
 final class FaultEvents {
 
     private static final String TENANT = Model.TENANTS.getFirst();
-    private static final Set<String> READS = Set.of("get", "open", "list", "stat");
 
     private final Model model;
     private Optional<Machine.Snapshot> snapshot = Optional.empty();
@@ -61,20 +61,22 @@ final class FaultEvents {
         model.deployment.start(name);
     }
 
-    /** A process dies in the middle of a sequence of writes to the bucket. */
+    /** A process dies between two writes to the bucket, during this event or a later one. */
     void crashDuringWrites() {
         model.senders.push();
         String target = model.pick(List.of("block-builder", "backend-scheduler", "backend-worker"));
-        int[] writesLeft = {model.random.nextInt(25)};
+        Set<String> writes =
+                model.pick(List.of(Set.of("put", "create"), Set.of("rename"), Set.of("delete")));
+        int[] writesLeft = {model.random.nextInt(writes.contains("rename") ? 4 : 25)};
         for (SimulatedProcess process : model.deployment.processes(target)) {
             process.crashAt(
                     (operation, key) ->
-                            !READS.contains(operation)
-                                    && key.contains("/")
+                            writes.contains(operation)
+                                    && key.startsWith(TENANT + "/")
+                                    && !key.startsWith(TENANT + "/index.")
                                     && writesLeft[0]-- == 0);
         }
-        model.run(8);
-        model.deployment.processes().forEach(SimulatedProcess::resume);
+        model.run(model.random.nextInt(6));
     }
 
     /** One of two members of a consumer group leaves for a while. */
@@ -163,7 +165,8 @@ final class FaultEvents {
         model.topic.awaitConsumed();
         if (partitions < 8 && model.random.nextBoolean()) {
             NewPartitions more = NewPartitions.increaseTo(++partitions);
-            Futures.getUnchecked(model.topic.admin().createPartitions(Map.of(Deployment.SPAN_LOG, more)).all());
+            Futures.getUnchecked(
+                    model.topic.admin().createPartitions(Map.of(Deployment.SPAN_LOG, more)).all());
         } else {
             model.setShardSize(model.random.nextInt(4));
         }
@@ -182,6 +185,11 @@ final class FaultEvents {
         model.simulation.bucket().failWhen(failure(someRequests()));
         model.simulation.bucket().loseAnswerWhen(failure(someRequests()));
         model.run(model.random.nextInt(3, 12));
+        if (model.random.nextBoolean()) {
+            // Windows close, and blocks expire and are deleted.
+            model.tick(Model.LONG_TICK);
+            model.tick(Model.LONG_TICK);
+        }
         model.simulation.bucket().heal();
         model.oracle.disturb();
         model.run(3);
@@ -251,7 +259,9 @@ final class FaultEvents {
     /** As a copy of the bucket does that meets the renaming of a meta. */
     void loseAMeta() {
         model.flush();
-        List<String> live = model.blocksWith(TENANT, "meta.json");
+        // A block of Tempo has no copy of its meta, and without a meta it looks unfinished.
+        List<String> live = new ArrayList<>(model.blocksWith(TENANT, "meta.json"));
+        live.retainAll(model.blocksWith(TENANT, "meta.copy.json"));
         if (!live.isEmpty()) {
             model.simulation.objects().delete(model.pick(live) + "meta.json");
             recover();

@@ -71,14 +71,14 @@ class LifecycleModelTest {
 
         assertThat(coverage.reached())
                 .contains(
-                        "block indexes",
-                        "day files",
                         "expired blocks",
                         "finished redactions",
                         "groups with sums",
                         "merged blocks",
                         "removed duplicates",
-                        "sampled charts");
+                        "sampled charts",
+                        "values in block indexes",
+                        "values in day files");
         if (mode == Mode.MICROSERVICES) {
             assertThat(coverage.reached()).contains("merges within hash ranges");
         }

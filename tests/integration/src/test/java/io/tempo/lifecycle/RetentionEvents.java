@@ -53,7 +53,6 @@ final class RetentionEvents {
         if (!restorable.isEmpty()) {
             model.runFor(Duration.ofMinutes(15));
             restorable.forEach(trace -> trace.expirableSince = Optional.empty());
-            model.coverage.add("restored blocks");
         }
     }
 
@@ -83,7 +82,12 @@ final class RetentionEvents {
         model.pass(Duration.ofHours(2));
         model.oracle.isMistaken = true;
         model.writeOverrides(Map.of(tenant, new Policy(Duration.ofMinutes(3), List.of())));
-        model.pass(Duration.ofHours(model.random.nextInt(2, 16)));
+        model.pass(Duration.ofHours(2));
+        if (model.random.nextBoolean()) {
+            // Its traces must not return with the blocks.
+            model.redactions.redactById();
+        }
+        model.pass(Duration.ofHours(model.random.nextInt(2, 12)));
         QueryChecks checks = model.query(tenant, false);
         for (ModelSpan span : model.oracle.spans(tenant)) {
             if (checks.isVisible(span)

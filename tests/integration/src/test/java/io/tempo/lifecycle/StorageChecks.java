@@ -1,15 +1,15 @@
 package io.tempo.lifecycle;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.tempo.simulation.SimulatedProcess;
 
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 
 /** Compares the objects of the bucket and the files of running processes with the oracle. */
@@ -48,6 +48,15 @@ final class StorageChecks {
             }
         }
         checkBlockLengths(holders);
+        // The search would pass whatever an index kept, if it could not read that format.
+        for (SortedSet<String> files : holders.values()) {
+            if (files.stream().anyMatch(file -> file.endsWith("/spans.idx"))) {
+                model.coverage.add("values in block indexes");
+            }
+            if (files.stream().anyMatch(file -> file.startsWith("@index/"))) {
+                model.coverage.add("values in day files");
+            }
+        }
     }
 
     /** A block expires with its last span, so a long one keeps its first spans too long. */

@@ -66,7 +66,7 @@ public final class Deployment {
     private final Map<String, Object> settings;
     private final Path overrides;
     private final Map<String, SimulatedProcess> running = new LinkedHashMap<>();
-    private final List<SimulatedProcess> starting = new ArrayList<>();
+    private final List<SimulatedProcess> unready = new ArrayList<>();
     private int liveStoreStarts;
 
     /**
@@ -126,7 +126,7 @@ public final class Deployment {
     public void start(String name) {
         Machine machine = simulation.machine(name);
         running.put(name, simulation.start(machine, configuration(machine)));
-        starting.add(running.get(name));
+        unready.add(running.get(name));
         if (CLIENTS.containsKey(target(name))) {
             start(sibling(name, CLIENTS.get(target(name))));
         }
@@ -161,22 +161,24 @@ public final class Deployment {
      * monolithic mode, no time passes unless the process is new.
      */
     public void awaitReady(Random order) {
-        List<SimulatedProcess> waiting = new ArrayList<>(starting);
         if (mode == Mode.MICROSERVICES) {
             // The live-stores learn the end of the log in one second, and read it in the next.
-            simulation.tick(Duration.ofSeconds(1), order);
-            simulation.tick(Duration.ofSeconds(1), order);
-            waiting.addAll(processes("live-store"));
+            passASecond(order);
+            passASecond(order);
+            unready.addAll(processes("live-store"));
         }
-        starting.clear();
-        waiting.retainAll(processes());
-        for (int second = 0; !waiting.isEmpty(); second++) {
+        for (int second = 0; !unready.isEmpty(); second++) {
             if (second == MAX_SECONDS_UNTIL_READY) {
-                throw new AssertionError("not ready: " + client(waiting.getFirst()).get("/ready"));
+                throw new AssertionError("not ready: " + client(unready.getFirst()).get("/ready"));
             }
-            simulation.tick(Duration.ofSeconds(1), order);
-            waiting.removeIf(this::isReady);
+            passASecond(order);
+            unready.removeIf(process -> !running.containsValue(process) || isReady(process));
         }
+    }
+
+    private void passASecond(Random order) {
+        simulation.tick(Duration.ofSeconds(1), order);
+        restartDead();
     }
 
     private boolean isReady(SimulatedProcess process) {

@@ -1,7 +1,5 @@
 package io.tempo.simulation;
 
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import java.util.HashMap;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -11,11 +9,13 @@ import io.tempo.core.storage.ObjectStore;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.producer.Producer;
 import org.slf4j.Logger;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 
 /** Connects the product to the simulated bucket, Kafka and log. */

@@ -1,6 +1,5 @@
 package io.tempo.querier.diagnosis.count;
 
-import io.tempo.core.testing.Seeds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
@@ -10,6 +9,7 @@ import io.tempo.core.cause.Verdict.Trait;
 import io.tempo.core.index.tracerows.ErrorRow;
 import io.tempo.core.index.tracerows.PackedColumns;
 import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.testing.Seeds;
 import io.tempo.querier.diagnosis.SpanSource;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 
