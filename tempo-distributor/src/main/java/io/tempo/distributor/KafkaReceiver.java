@@ -252,12 +252,7 @@ final class KafkaReceiver implements AutoCloseable {
             try {
                 consumer.poll(idle ? POLL_TIME : POLL_TIME_WITH_BACKLOG).forEach(this::add);
             } catch (OffsetOutOfRangeException e) {
-                Map<TopicPartition, OffsetAndMetadata> diverging =
-                        e instanceof LogTruncationException truncation
-                                ? truncation.divergentOffsets()
-                                : Map.of();
-                e.offsetOutOfRangePartitions()
-                        .forEach((name, offset) -> recover(name, offset, diverging.get(name)));
+                recover(e);
             }
         }
 
@@ -311,6 +306,9 @@ final class KafkaReceiver implements AutoCloseable {
                 offsetsOf(partition, position).readUpTo(position);
             } catch (TimeoutException unknown) {
                 // It is being looked up; a partition without a leader delays no other.
+            } catch (OffsetOutOfRangeException e) {
+                // A new consumer would not know where a truncated partition diverges.
+                recover(e);
             }
         }
 
@@ -320,6 +318,15 @@ final class KafkaReceiver implements AutoCloseable {
             positions
                     .nextSeek(backlog::isEmpty, atEnd)
                     .ifPresent(offset -> consumer.seek(partition, offset));
+        }
+
+        private void recover(OffsetOutOfRangeException e) {
+            Map<TopicPartition, OffsetAndMetadata> diverging =
+                    e instanceof LogTruncationException truncation
+                            ? truncation.divergentOffsets()
+                            : Map.of();
+            e.offsetOutOfRangePartitions()
+                    .forEach((name, offset) -> recover(name, offset, diverging.get(name)));
         }
 
         /**

@@ -215,8 +215,10 @@ class KafkaReceiverStartTest {
         assertThat(kit.stored()).isEqualTo(kit.sent);
     }
 
-    @Test
-    void aTruncatedPartitionIsReadFromWhereItDiverges() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTruncatedPartitionIsReadFromWhereItDiverges(boolean afterPoll) throws Exception {
+        kit.clients = afterPoll ? new LateTruncations(kit.kafka) : kit.kafka;
         kit.create(TOPIC, 1);
         SteppedKafkaReceiver receiver = run(KEYS);
         kit.send(TOPIC, 0, SHOP, 5);

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.testing.kafka.SimulatedKafka;
@@ -44,6 +45,9 @@ final class ReceiverKit {
     /** Tells the records that the sink refuses for now, by their numbers. */
     IntPredicate refused = _ -> false;
 
+    /** Of the receivers that start from now on. */
+    KafkaClients clients = kafka;
+
     int maxMetadataLength = SteppedKafkaReceiver.MAX_METADATA_LENGTH;
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -79,6 +83,7 @@ final class ReceiverKit {
     SteppedKafkaReceiver start(String keys) throws IOException {
         return new SteppedKafkaReceiver(
                 kafka,
+                clients,
                 distributor,
                 "receiver-" + receivers++,
                 "group_id: " + GROUP + ", " + keys,

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
@@ -34,6 +35,7 @@ public final class SteppedKafkaReceiver {
     /**
      * A receiver that joins its group with its first steps.
      *
+     * @param clients of {@code kafka}
      * @param clientId differs between receivers that run at the same time
      * @param keys of the receiver's block but {@code brokers} and {@code client_id}, as in {@code
      *     topic: otlp, initial_offset: earliest}
@@ -41,6 +43,7 @@ public final class SteppedKafkaReceiver {
      */
     public SteppedKafkaReceiver(
             SimulatedKafka kafka,
+            KafkaClients clients,
             Distributor distributor,
             String clientId,
             String keys,
@@ -65,7 +68,8 @@ public final class SteppedKafkaReceiver {
                                 /* requiresTokens= */ false),
                         new Inlet(distributor, spec, "kafka", spec.wire(), new WaitingRequests(0)),
                         Runnable::run,
-                        new KafkaReceiver.Environment(kafka, nanoClock(kafka), maxMetadataLength));
+                        new KafkaReceiver.Environment(
+                                clients, nanoClock(kafka), maxMetadataLength));
     }
 
     /** A distributor with the default configuration, whose rate limits follow Kafka's clock. */
