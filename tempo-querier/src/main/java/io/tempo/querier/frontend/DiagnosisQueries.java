@@ -48,6 +48,7 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -97,10 +98,19 @@ public final class DiagnosisQueries {
         return sources;
     }
 
-    /** Whether Tempo 2 may have stored spans of a time range, in unix nanoseconds, twice. */
-    public boolean mayHaveDuplicates(Bounds times) {
-        return session.sources().stream()
-                .anyMatch(all -> all.onlyDuplicates(times.min(), times.max()).blocks().size() > 1);
+    /**
+     * The warning for a result that joins no traces, if Tempo 2 may have stored spans of its time
+     * range, in unix nanoseconds, twice.
+     */
+    public Optional<String> duplicatesWarning(Bounds times) {
+        if (session.sources().stream()
+                .allMatch(
+                        all -> all.onlyDuplicates(times.min(), times.max()).blocks().size() < 2)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "Tempo 2 may have stored spans of this time in several blocks. They may count"
+                        + " twice or more until compaction has removed the duplicates.");
     }
 
     /** When the sources have their traces. */

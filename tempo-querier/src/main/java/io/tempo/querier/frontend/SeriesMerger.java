@@ -3,6 +3,7 @@ package io.tempo.querier.frontend;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
@@ -36,6 +37,7 @@ final class SeriesMerger implements Merger {
     private SeriesTask task;
     private PartialSeries all;
     private Optional<ScanSample> sample = Optional.empty();
+    private final List<String> warningsOfSample = new ArrayList<>();
 
     /** The answer has at most {@code maxSeries} series; 0 for no limit. */
     SeriesMerger(QuerySession session, DiagnosisQueries diagnosis, SeriesTask task, int maxSeries) {
@@ -69,6 +71,10 @@ final class SeriesMerger implements Merger {
         List<PlannedJob> jobs = scans;
         if (sample.isPresent()) {
             jobs = sample.get().scans();
+            warningsOfSample.add(sample.get().warning());
+            diagnosis
+                    .duplicatesWarning(new Bounds(task.startNanos(), task.endNanos()))
+                    .ifPresent(warningsOfSample::add);
         } else {
             List<Sources> joined = task.needsWholeTraces() ? session.sources() : withDuplicates();
             if (!joined.isEmpty()) {
@@ -173,8 +179,7 @@ final class SeriesMerger implements Merger {
                 shown,
                 fromInterval,
                 truncated,
-                Stream.concat(all.warnings().stream(), sample.map(ScanSample::warning).stream())
-                        .toList(),
+                Stream.concat(all.warnings().stream(), warningsOfSample.stream()).toList(),
                 session.work());
     }
 

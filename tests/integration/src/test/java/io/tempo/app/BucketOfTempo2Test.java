@@ -2,6 +2,8 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.core.block.BlockMeta;
@@ -15,6 +17,7 @@ import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.core.testing.TestSpans;
 
@@ -22,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.UUID;
@@ -78,6 +82,24 @@ class BucketOfTempo2Test {
             assertThat(tempo.client().count("{ status = error }")).isEqualTo(5);
             JsonNode requests = tempo.client().json("/api/requests?since=1h");
             assertThat(requests.get("warnings").toString()).contains("Tempo 2");
+        }
+    }
+
+    @Test
+    @FullSuite
+    void aSampledChartSaysThatItCountsDuplicates() throws Exception {
+        for (int block = 0; block < 20; block++) {
+            write(0, 10 * block + 1, 10 * block + 30, false);
+        }
+        String query = "{} | count_over_time() with (scan_traces=10, index=false)";
+
+        try (TestTempo tempo = TestTempo.start(folder, NO_COMPACTION)) {
+            JsonNode chart =
+                    tempo.client()
+                            .json(
+                                    "/api/metrics/query?since=1h&q="
+                                            + URLEncoder.encode(query, UTF_8));
+            assertThat(chart.get("message").asText()).contains("estimated from", "Tempo 2");
         }
     }
 
