@@ -34,6 +34,7 @@
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-backend</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>benchmarks</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
     <dependency>

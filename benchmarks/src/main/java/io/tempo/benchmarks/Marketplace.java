@@ -74,7 +74,9 @@ final class Marketplace {
     private final long firstSecond;
     private final int rate;
     private final LongPredicate isIncident;
+    private final boolean isMiniature;
     private long tick;
+    private long summedRates;
     private long requests;
     private long spans;
 
@@ -118,6 +120,21 @@ final class Marketplace {
      * @param isIncident whether there is one, by the seconds since the beginning
      */
     Marketplace(long firstSecond, int rate, MarketTroubles troubles, LongPredicate isIncident) {
+        this(firstSecond, rate, troubles, isIncident, false);
+    }
+
+    /**
+     * Traffic that may be a miniature, in which a thousand traces have all the rare cases: failures
+     * in "ledger", requests of {@link #MERCHANT}, and long waits in the queue. Its rate doubles in
+     * an incident.
+     */
+    Marketplace(
+            long firstSecond,
+            int rate,
+            MarketTroubles troubles,
+            LongPredicate isIncident,
+            boolean isMiniature) {
+        this.isMiniature = isMiniature;
         this.troubles = troubles;
         this.firstSecond = firstSecond;
         this.rate = rate;
@@ -196,7 +213,8 @@ final class Marketplace {
         long now = nanos();
         queue.getOrDefault(tick, List.of()).forEach(consumer -> consumer.accept(now));
         queue.remove(tick);
-        while (spans < (tick + 1) * rate / TICKS_PER_SECOND) {
+        summedRates += isMiniature && isIncident.test(tick / TICKS_PER_SECOND) ? 2L * rate : rate;
+        while (spans < summedRates / TICKS_PER_SECOND) {
             new Trace().write(now + 1 + random.nextLong(99 * MILLISECOND));
         }
         long second = tick / TICKS_PER_SECOND;
@@ -256,7 +274,8 @@ final class Marketplace {
     /** One request. Its calls follow each other, so one clock serves all its spans. */
     private final class Trace {
         private final byte[] id = new byte[16];
-        private final String merchant = "m-" + skewed(20_000);
+        private final String merchant =
+                isMiniature && requests % 15 == 0 ? MERCHANT : "m-" + skewed(20_000);
         private final String city = "city-" + skewed(800);
         private final String requestId = new UUID(random.nextLong(), random.nextLong()).toString();
         private final String order = "o-" + (10_000_000 + ++requests);
@@ -319,7 +338,8 @@ final class Marketplace {
                 truth.addOrder(
                         start,
                         new MarketTruth.Order(hex, order, requestId, (int) (spans - spansBefore)));
-                queue.computeIfAbsent(tick + 5 + skewed(400), _ -> new ArrayList<>())
+                int wait = isMiniature ? 300 + skewed(100) : 5 + skewed(400);
+                queue.computeIfAbsent(tick + wait, _ -> new ArrayList<>())
                         .add(due -> consume(root, due));
             }
             addCounts();
@@ -345,7 +365,7 @@ final class Marketplace {
 
         private Operation choose() {
             int percent = random.nextInt(100);
-            if (requests % 100_000 == 50_000) {
+            if (isMiniature ? requests % 50 == 25 : requests % 100_000 == 50_000) {
                 failsIn = "ledger";
                 return checkout;
             } else if (percent < 30) {

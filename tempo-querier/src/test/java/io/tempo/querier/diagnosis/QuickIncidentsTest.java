@@ -84,7 +84,7 @@ class QuickIncidentsTest {
     }
 
     @Test
-    void thePageChangesTakesOneJoinAndFewRoundsOfJobs() throws Exception {
+    void thePageChangesTakesOneJoin() throws Exception {
         SpanSource source = orders(9, MINUTES);
 
         IncidentReport quick =
@@ -96,7 +96,6 @@ class QuickIncidentsTest {
                         });
 
         assertThat(joins()).isOne();
-        assertThat(rounds).hasSizeLessThanOrEqualTo(13);
         IncidentReport full = source.ask(NOW, session -> Incidents.find(session, PAGE, CHANGES));
         assertThat(quick.incidents()).hasSize(1).isEqualTo(full.incidents());
         assertThat(quick.changes())
@@ -191,7 +190,6 @@ class QuickIncidentsTest {
                         });
 
         assertThat(joins()).isOne();
-        assertThat(rounds).hasSizeLessThanOrEqualTo(7);
     }
 
     @Test

@@ -94,6 +94,11 @@ final class Coroutine extends Thread implements Task {
     }
 
     @Override
+    public String name() {
+        return getName().substring(process.name().length() + 1);
+    }
+
+    @Override
     public boolean isDue(Instant now) {
         return !ended && !now.isBefore(due);
     }

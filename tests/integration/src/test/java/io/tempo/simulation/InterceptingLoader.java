@@ -31,14 +31,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Loads its own copy of the project's classes, with the calls redirected as {@link Intercepts}. */
-final class InterceptingLoader extends ClassLoader {
+public class InterceptingLoader extends ClassLoader {
 
     private static final List<Class<?>> INTERCEPTORS =
             List.of(MachineInterceptors.class, ThreadInterceptors.class, IoInterceptors.class);
 
     /** These classes call the real methods. */
     private static final List<String> UNCHANGED =
-            List.of("io.tempo.simulation.", "io.tempo.lifecycle.", "io.tempo.core.testing.");
+            List.of(
+                    "io.tempo.simulation.",
+                    "io.tempo.lifecycle.",
+                    "io.tempo.cost.",
+                    "io.tempo.benchmarks.",
+                    "io.tempo.core.testing.");
 
     static {
         registerAsParallelCapable();
@@ -66,9 +71,15 @@ final class InterceptingLoader extends ClassLoader {
         }
     }
 
-    InterceptingLoader() throws ClassNotFoundException {
+    /**
+     * Creates a loader.
+     *
+     * @param more classes with further interceptors, which take precedence over the simulation's
+     */
+    public InterceptingLoader(Class<?>... more) throws ClassNotFoundException {
         super("simulation", InterceptingLoader.class.getClassLoader());
-        for (Class<?> interceptors : INTERCEPTORS) {
+        for (Class<?> interceptors :
+                Stream.concat(Stream.of(more), INTERCEPTORS.stream()).toList()) {
             for (Method method : interceptors.getDeclaredMethods()) {
                 if (method.isAnnotationPresent(Intercepts.class)) {
                     add(method, method.getAnnotation(Intercepts.class));
@@ -129,12 +140,17 @@ final class InterceptingLoader extends ClassLoader {
             }
             byte[] bytes = in.readAllBytes();
             if (UNCHANGED.stream().noneMatch(name::startsWith)) {
-                bytes = redirected(name.replaceFirst("\\$.*", ""), bytes);
+                bytes = transform(redirected(name.replaceFirst("\\$.*", ""), bytes));
             }
             return defineClass(name, bytes, 0, bytes.length);
         } catch (IOException e) {
             throw new ClassNotFoundException(name, e);
         }
+    }
+
+    /** Lets a subclass make further changes to a class file of the product. */
+    protected byte[] transform(byte[] classFile) {
+        return classFile;
     }
 
     private byte[] redirected(String caller, byte[] bytes) {

@@ -11,7 +11,7 @@ import java.lang.annotation.Target;
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
-@interface Intercepts {
+public @interface Intercepts {
 
     /** The binary names of the types through which the product refers to the member. */
     String[] value();

@@ -11,8 +11,18 @@ import java.util.concurrent.TimeUnit;
 /** A thread pool without threads: each step runs one submitted task. */
 final class QueuedExecutor extends AbstractExecutorService implements Task {
 
+    private final String name;
     private final Queue<Runnable> queue = new ConcurrentLinkedQueue<>();
     private volatile boolean shutdown;
+
+    QueuedExecutor(String name) {
+        this.name = name;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
 
     @Override
     public boolean isDue(Instant now) {

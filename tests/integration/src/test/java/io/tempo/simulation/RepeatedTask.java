@@ -19,7 +19,8 @@ final class RepeatedTask implements Task {
         this.due = Simulation.active().now().plus(interval.get());
     }
 
-    String name() {
+    @Override
+    public String name() {
         return task.name();
     }
 

@@ -25,6 +25,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -59,6 +60,7 @@ public final class Simulation implements AutoCloseable {
     private volatile SimulatedProcess current;
 
     private volatile AssertionError failure;
+    private BiConsumer<String, Runnable> stepObserver = (_, step) -> step.run();
     private long lastNanos;
     private int started;
     private int jobs;
@@ -218,6 +220,15 @@ public final class Simulation implements AutoCloseable {
         return jobs;
     }
 
+    /** Passes each later step to an observer, with the task's name. The observer must run it. */
+    public void observeSteps(BiConsumer<String, Runnable> observer) {
+        stepObserver = observer;
+    }
+
+    private void runStep(SimulatedProcess process, Task task) {
+        runIn(process, () -> stepObserver.accept(task.name(), task::step));
+    }
+
     /** Runs one step of a random task that is due; false if none is. */
     public boolean step(Random order) {
         record Due(SimulatedProcess process, Task task) {}
@@ -230,7 +241,7 @@ public final class Simulation implements AutoCloseable {
             return false;
         }
         Due chosen = due.get(order.nextInt(due.size()));
-        runIn(chosen.process, chosen.task::step);
+        runStep(chosen.process, chosen.task);
         return true;
     }
 
@@ -253,7 +264,7 @@ public final class Simulation implements AutoCloseable {
         for (SimulatedProcess process : processes) {
             for (Task task : process.dueTasks(now())) {
                 if (task instanceof RepeatedTask repeated && RENEWALS.contains(repeated.name())) {
-                    runIn(process, task::step);
+                    runStep(process, task);
                 }
             }
         }

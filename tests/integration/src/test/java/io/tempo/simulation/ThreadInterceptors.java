@@ -59,7 +59,7 @@ public final class ThreadInterceptors {
 
     @Intercepts(value = "java.util.concurrent.Executors", in = TASK_QUEUE)
     public static ExecutorService newFixedThreadPool(int threads, ThreadFactory factory) {
-        return process().add(new QueuedExecutor());
+        return process().add(new QueuedExecutor(factory.newThread(() -> {}).getName()));
     }
 
     @Intercepts(TASK_QUEUE)

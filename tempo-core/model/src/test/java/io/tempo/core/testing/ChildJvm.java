@@ -6,6 +6,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -218,8 +219,13 @@ public final class ChildJvm implements AutoCloseable {
 
     /** Waits until the process has ended; gives the exit code. */
     public int awaitEnd() {
+        return awaitEnd(Duration.ofSeconds(END_SECONDS));
+    }
+
+    /** As {@link #awaitEnd()}, for a process that has long work to do. */
+    public int awaitEnd(Duration most) {
         try {
-            if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(most)) {
                 throw new AssertionError("does not end: " + this);
             }
             return process.exitValue();

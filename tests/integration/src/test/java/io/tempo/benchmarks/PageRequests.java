@@ -1,0 +1,164 @@
+package io.tempo.benchmarks;
+
+import static io.tempo.benchmarks.MarketQuestions.require;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.benchmarks.HeadlessBrowser.Exchange;
+import io.tempo.benchmarks.Workload.Api;
+import io.tempo.simulation.Client.Response;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * The requests of the UI pages that {@link MarketPages} opens, sent one after the other and without
+ * a browser. They follow {@code tempo-ui/src/main/ui/views}, and must be changed with it.
+ *
+ * @param start of the pages' time range, in unix seconds like {@code end}
+ */
+record PageRequests(Marketplace market, MarketFilter filter, long start, long end) {
+
+    private static final String ENTRY_SPANS =
+            "(kind = server || kind = consumer || (nestedSetParent < 0 && kind != client))";
+    private static final String RELEASES =
+            "{ resource.service.version != nil } | count_over_time() by (resource.service.name,"
+                    + " resource.service.version) with (exemplars=false, sample=true)";
+    private static final String SERVICE = "span:service, resource.service.name";
+    private static final String QUANTILES = "quantile_over_time(duration, .5, .95, .99)";
+    private static final String INCIDENTS =
+            "/api/incidents?attributes=false&quick=true&shared=true&";
+    private static final int SEARCH_LIMIT = 50;
+
+    Map<String, Consumer<Api>> byPage() {
+        Map<String, Consumer<Api>> pages = new LinkedHashMap<>();
+        pages.put("page Search, " + filter.label, this::search);
+        pages.put("page Errors, " + filter.label, this::errors);
+        pages.put("page Changes, " + filter.label, this::changes);
+        pages.put("page Explore, " + filter.label, this::explore);
+        pages.put("page Map, " + filter.label, api -> get(api, "/api/map?shared=true&", spans()));
+        return pages;
+    }
+
+    private void search(Api api) {
+        String query =
+                spans()
+                        + " | select(name, resource.service.name, status) with (details=true,"
+                        + " scan_traces=20000000)";
+        JsonNode found = get(api, "/api/search?page=first&limit=" + SEARCH_LIMIT + "&", query);
+        get(api, "/api/requests?shared=true&step=1&", spans());
+        series(api, RELEASES);
+        if (filter == MarketFilter.NONE) {
+            get(api, INCIDENTS, "");
+        } else {
+            series(
+                    api,
+                    spans()
+                            + " | histogram_over_time(duration) by (span:outcome) with"
+                            + " (exemplars=false, zeros=true)");
+        }
+        require(found.path("traces").size() == SEARCH_LIMIT, "too few traces");
+    }
+
+    /** With "Who is affected" of the first group. */
+    private void errors(Api api) {
+        JsonNode groups = get(api, "/api/errors?shared=true&step=1&", spans()).path("groups");
+        if (!groups.isEmpty()) {
+            String path = "/api/errors/" + encode(groups.get(0).path("id").asText());
+            JsonNode impact = get(api, path + "?shared=true&", spans());
+            require(impact.at("/group/id").equals(groups.get(0).path("id")), "another group");
+        }
+    }
+
+    /** Compares the newest incident with its baseline, or else the last quarter with the rest. */
+    private void changes(Api api) {
+        series(api, spans() + " | count_over_time() with (exemplars=false, sample=true)");
+        JsonNode found = get(api, INCIDENTS + "changes=true&", spans());
+        JsonNode compared = found.at("/incidents/0/compared");
+        long latest = end - (end - start) / 4;
+        String sides =
+                "shared=true&baselineQ=%s&baselineStart=%d&baselineEnd=%d&%s"
+                        .formatted(
+                                encode(spans()),
+                                compared.path("baselineStart").asLong(start),
+                                compared.path("baselineEnd").asLong(latest),
+                                ServerApi.question(
+                                        spans(),
+                                        compared.path("start").asLong(latest),
+                                        compared.path("end").asLong(end)));
+        JsonNode changes =
+                found.hasNonNull("changes")
+                        ? found.path("changes")
+                        : get(api, "/api/changes?attributes=false&quick=true&" + sides);
+        require(changes.at("/current/sample/traces").asInt() > 0, "no traces were compared");
+        if (changes.hasNonNull("attributePlan")) {
+            String plan = encode(changes.path("attributePlan").asText());
+            get(api, "/api/changes/attributes?plan=" + plan + "&" + sides);
+        }
+    }
+
+    private void explore(Api api) {
+        String spans =
+                switch (filter) {
+                    case NONE -> "{ " + ENTRY_SPANS + " }";
+                    case SERVICE -> filter.query.replace("}", "&& " + ENTRY_SPANS + " }");
+                    case MERCHANT -> filter.query;
+                };
+        String by = filter == MarketFilter.SERVICE ? SERVICE + ", span:operation" : SERVICE;
+        String hints = " with (exemplars=false, join=false)";
+        series(api, spans + " | rate()" + hints);
+        series(api, RELEASES);
+        series(api, spans + " | rate() by (" + by + ", span:outcome)" + hints);
+        series(api, spans + " | " + QUANTILES + " by (" + by + ")" + hints);
+        // The merchant may have no failures.
+        String failed = spans.replace("}", "&& span:outcome = \"failed\" }");
+        get(
+                api,
+                "/api/metrics/query_range?step=1&exact=true&",
+                failed + " | rate() with (join=false)");
+        series(api, spans + " | " + QUANTILES + " with (join=false)");
+    }
+
+    private String spans() {
+        return filter == MarketFilter.NONE ? "{ }" : filter.query;
+    }
+
+    private void series(Api api, String query) {
+        JsonNode response = get(api, "/api/metrics/query_range?step=1&exact=true&", query);
+        require(!response.path("series").isEmpty(), "no series for " + query);
+    }
+
+    private JsonNode get(Api api, String prefix, String query) {
+        return get(api, prefix + ServerApi.question(query, start, end));
+    }
+
+    private JsonNode get(Api api, String uri) {
+        Response response = api.apply(uri);
+        Exchange exchange =
+                new Exchange(
+                        URI.create(uri),
+                        0,
+                        0,
+                        response.status(),
+                        response.partial(),
+                        response.body());
+        try {
+            new PageCheck(market, filter).check(List.of(exchange));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return response.json();
+    }
+
+    private static String encode(String value) {
+        return URLEncoder.encode(value, UTF_8);
+    }
+}

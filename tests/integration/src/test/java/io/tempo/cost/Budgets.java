@@ -1,0 +1,71 @@
+package io.tempo.cost;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.cost.Figures.Key;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** The rules for comparing measured costs with their budgets. */
+record Budgets(Figures figures) {
+
+    private static final double MAX_ABOVE = 0.03;
+    private static final double MAX_BELOW = 0.10;
+
+    /** A rewrite keeps a budget that is this close, so that its diff shows only real changes. */
+    private static final double MAX_KEPT = 0.005;
+
+    /** The threads of HTTP and gRPC allocate a little more or less in each run. */
+    private static final long NOISE_KB = 100;
+
+    /** A line for each cost that is outside its margins, has no budget, or was not measured. */
+    List<String> violations(Figures measured) {
+        Map<Key, Long> budgets = figures.values();
+        Map<Key, Long> costs = measured.values();
+        List<String> violations = new ArrayList<>();
+        for (Key key : Sets.union(costs.keySet(), budgets.keySet())) {
+            Long budget = budgets.get(key);
+            Long cost = costs.get(key);
+            if (budget == null) {
+                violations.add("%s is %d, and has no budget".formatted(key, cost));
+            } else if (cost == null) {
+                violations.add("%s has a budget of %d, but is not measured".formatted(key, budget));
+            } else if (cost > budget * (1 + MAX_ABOVE) + noise(key)
+                    || cost < budget * (1 - MAX_BELOW) - noise(key)) {
+                violations.add(change(key, budget, cost));
+            }
+        }
+        return violations;
+    }
+
+    /** The budgets for these costs. */
+    Figures rewritten(Figures measured) {
+        Figures rewritten = new Figures();
+        measured.values()
+                .forEach(
+                        (key, cost) -> {
+                            long old = figures.values().getOrDefault(key, cost);
+                            boolean isClose =
+                                    Math.abs(cost - old) <= old * MAX_KEPT + noise(key) / 4.0;
+                            rewritten.values().put(key, isClose ? old : cost);
+                        });
+        return rewritten;
+    }
+
+    private static long noise(Key key) {
+        return key.name().equals("allocatedKB") ? NOISE_KB : 0;
+    }
+
+    private static String change(Key key, long budget, long cost) {
+        String change =
+                "%s %s from %d to %d".formatted(key, cost > budget ? "rose" : "fell", budget, cost);
+        return budget == 0
+                ? change
+                : change
+                        + String.format(
+                                Locale.ROOT, " (%+.1f%%)", 100.0 * (cost - budget) / budget);
+    }
+}
