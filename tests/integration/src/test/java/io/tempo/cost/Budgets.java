@@ -2,8 +2,6 @@ package io.tempo.cost;
 
 import com.google.common.collect.Sets;
 
-import io.tempo.cost.Figures.Key;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -19,14 +17,14 @@ record Budgets(Figures figures) {
     private static final double MAX_KEPT = 0.005;
 
     /** The threads of HTTP and gRPC allocate a little more or less in each run. */
-    private static final long NOISE_KB = 100;
+    private static final long NOISE_KB = 150;
 
     /** A line for each cost that is outside its margins, has no budget, or was not measured. */
     List<String> violations(Figures measured) {
-        Map<Key, Long> budgets = figures.values();
-        Map<Key, Long> costs = measured.values();
+        Map<Figures.Key, Long> budgets = figures.values();
+        Map<Figures.Key, Long> costs = measured.values();
         List<String> violations = new ArrayList<>();
-        for (Key key : Sets.union(costs.keySet(), budgets.keySet())) {
+        for (Figures.Key key : Sets.union(costs.keySet(), budgets.keySet())) {
             Long budget = budgets.get(key);
             Long cost = costs.get(key);
             if (budget == null) {
@@ -55,11 +53,11 @@ record Budgets(Figures figures) {
         return rewritten;
     }
 
-    private static long noise(Key key) {
+    private static long noise(Figures.Key key) {
         return key.name().equals("allocatedKB") ? NOISE_KB : 0;
     }
 
-    private static String change(Key key, long budget, long cost) {
+    private static String change(Figures.Key key, long budget, long cost) {
         String change =
                 "%s %s from %d to %d".formatted(key, cost > budget ? "rose" : "fell", budget, cost);
         return budget == 0

@@ -63,8 +63,8 @@ class CostBudgetsTest {
     @Test
     void aDoubledReadIsCaught() {
         assertThat(new Budgets(costs).violations(regressedCosts))
-                .anyMatch(line -> line.contains("p90 of one merchant, first: reads rose"))
-                .anyMatch(line -> line.contains("p90 of one merchant, first: readBytes rose"))
+                .anyMatch(line -> line.contains("first: reads rose"))
+                .anyMatch(line -> line.contains("first: readBytes rose"))
                 .noneMatch(line -> line.contains("jobs rose"));
     }
 

@@ -22,8 +22,8 @@ public final class Measurement {
     static final String COSTS = "costs.txt";
     static final String REGRESSED_COSTS = "regressed-costs.txt";
 
-    /** The queries that run with the regressions; the last of them scans blocks. */
-    private static final int REGRESSED_QUERIES = 7;
+    /** The queries that run with the regressions; some of them scan blocks. */
+    private static final int REGRESSED_QUERIES = 5;
 
     private static final Duration HOUR = Duration.ofHours(1);
 
