@@ -111,7 +111,7 @@ final class Senders {
                         "{ resource.service.name = \"web\" && span.value != \"\" }"
                                 + " | count_over_time() with (scan_traces=200)",
                         start,
-                        start + 4 * step,
+                        start + 4L * step,
                         step,
                         span -> span.service.equals("web"));
     }
