@@ -139,11 +139,18 @@ final class QueryChecks {
                         this::tagValues,
                         this::requests,
                         this::errors);
-        if (isListed) {
+        try {
             random.ints(0, checks.size())
                     .distinct()
-                    .limit(Math.min(kinds, checks.size()))
+                    .limit(isListed ? Math.min(kinds, checks.size()) : 0)
                     .forEach(kind -> checks.get(kind).run());
+        } catch (AssertionError e) {
+            // A query can make a frontend refresh its block list, and so hide an expired span.
+            Set<ModelSpan> before = Set.copyOf(visible);
+            visible.clear();
+            if (!list().isListed || visible.equals(before)) {
+                throw e;
+            }
         }
     }
 

@@ -88,7 +88,7 @@ final class Senders {
      */
     void pushEvenTraffic() {
         String tenant = Model.TENANTS.getFirst();
-        int step = 2 * 3600;
+        int step = 7200;
         model.pass(Duration.ofHours(2));
         long start = Math.ceilDiv(model.now().getEpochSecond(), step) * step;
         model.tick(Duration.between(model.now(), Instant.ofEpochSecond(start + 600)));
