@@ -14,6 +14,7 @@ import java.io.IOException;
             LiveIncident.class,
             SettledIncident.class,
             Chart.class,
+            Duet.class,
             IngestCost.class,
             Investigation.class,
             Spike.class,

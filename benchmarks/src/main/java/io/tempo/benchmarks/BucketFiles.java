@@ -55,6 +55,14 @@ final class BucketFiles {
                                                         .exists());
     }
 
+    /** The data files of the blocks that exist, and that no merge has replaced. */
+    static List<File> liveBlocks(Path blocks) {
+        return files(blocks).stream()
+                .filter(file -> file.getName().endsWith(".parquet") && !isReplaced(file))
+                .filter(file -> new File(file.getParent(), BlockStore.META).exists())
+                .toList();
+    }
+
     /** Prints how many blocks were written, and how many of them merges have replaced. */
     static void printMerges(Path blocks) {
         List<File> data =

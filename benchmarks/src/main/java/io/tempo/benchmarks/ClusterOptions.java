@@ -21,6 +21,16 @@ final class ClusterOptions {
             description = "partitions of the topic; Tempo uses one for each live-store")
     int partitions = 1;
 
+    /** The same options for a further cluster, whose ports follow those of this one. */
+    ClusterOptions next() {
+        ClusterOptions next = new ClusterOptions();
+        next.kafkaJars = kafkaJars;
+        next.port = bucketPort() + 1;
+        next.otlpPort = otlpPort + 2;
+        next.partitions = partitions;
+        return next;
+    }
+
     /** A port for a bucket, after those of a cluster. */
     int bucketPort() {
         return port + 32;

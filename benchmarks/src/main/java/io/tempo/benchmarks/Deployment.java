@@ -52,8 +52,14 @@ interface Deployment extends AutoCloseable {
                   compaction: {block_retention: %dh}
                 """
                         .formatted(retentionHours);
-        return new Monolithic(
-                ServerSetup.withRarePolls(command, folder, bucket, settings, options));
+        return start(
+                ServerSetup.onPorts(
+                        command, folder, bucket, "1h", ServerSetup.SWEEP, settings, options));
+    }
+
+    /** Starts a process in monolithic mode, with any configuration. */
+    static Deployment start(ServerSetup setup) throws IOException, InterruptedException {
+        return new Monolithic(setup);
     }
 
     /** Starts a broker, and the components that store and query blocks, in microservices mode. */
@@ -81,6 +87,12 @@ interface Deployment extends AutoCloseable {
                         options,
                         targets,
                         Map.of("tenants", true, "poll", "1h", "retention", retentionHours + "h"));
+        return start(cluster, bucket);
+    }
+
+    /** Starts any components in microservices mode. */
+    static Deployment start(LocalCluster cluster, SlowBucket bucket)
+            throws IOException, InterruptedException {
         try {
             cluster.start("127.0.0.1:" + bucket.port());
             return new Microservices(cluster);

@@ -36,7 +36,7 @@ record DeploymentCost(double seconds, long jobs, Map<String, Part> byProcess) {
                                                 ProcessCost.cpuSeconds(process),
                                                 bucket.counts(target))));
         ServerApi frontend = deployment.api(deployment.frontend());
-        long jobs = Math.round(metric(frontend, "tempo_query_frontend_jobs_per_query_sum"));
+        long jobs = Math.round(frontend.metric("tempo_query_frontend_jobs_per_query_sum"));
         return new DeploymentCost(0, jobs, parts);
     }
 
@@ -78,16 +78,6 @@ record DeploymentCost(double seconds, long jobs, Map<String, Part> byProcess) {
                         part.bucket.listings(),
                         part.bucket.writes(),
                         (double) part.bucket.bytes() / 1e6,
-                        metric(deployment.api(target), "go_memstats_heap_inuse_bytes") / 1e6);
-    }
-
-    /** The sum of all series of a metric. */
-    private static double metric(ServerApi api, String name)
-            throws IOException, InterruptedException {
-        return api.scrape()
-                .lines()
-                .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
-                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
-                .sum();
+                        deployment.api(target).metric("go_memstats_heap_inuse_bytes") / 1e6);
     }
 }

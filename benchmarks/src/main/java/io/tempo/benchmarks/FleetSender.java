@@ -25,6 +25,7 @@ final class FleetSender {
     private static final int CONNECTIONS = 100;
 
     private final ServerApi api;
+    private final String tenant;
     private final List<Long> millis = new ArrayList<>();
     private long spans;
     private long refusals;
@@ -34,7 +35,12 @@ final class FleetSender {
     private final Queue<Long> pending = new PriorityBlockingQueue<>();
 
     FleetSender(ServerApi api) {
+        this(api, DaysOfTraces.TENANT);
+    }
+
+    FleetSender(ServerApi api, String tenant) {
         this.api = api;
+        this.tenant = tenant;
     }
 
     /**
@@ -99,7 +105,7 @@ final class FleetSender {
     private void push(BusyFleet.Request request) throws InterruptedException {
         long began = System.nanoTime();
         try {
-            int refused = api.push(DaysOfTraces.TENANT, request.body(), false);
+            int refused = api.push(tenant, request.body(), false);
             synchronized (this) {
                 millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
                 spans += request.spans();

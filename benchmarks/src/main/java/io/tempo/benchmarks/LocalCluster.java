@@ -83,7 +83,7 @@ final class LocalCluster implements AutoCloseable {
      * A cluster of some of the components.
      *
      * @param settings the values of {@code tenants}, {@code poll} and {@code retention} in {@code
-     *     component.yaml}
+     *     component.yaml}, and optionally those of {@code provider} and {@code backoff}
      */
     LocalCluster(
             List<String> server,
@@ -197,7 +197,8 @@ final class LocalCluster implements AutoCloseable {
     private Path configure(String name, String resource) throws IOException {
         Path folder = Files.createDirectories(directory.resolve(name)).toAbsolutePath();
         int own = portOf(name);
-        Map<String, Object> values = new HashMap<>(settings);
+        Map<String, Object> values = new HashMap<>(Map.of("provider", "{}", "backoff", "{}"));
+        values.putAll(settings);
         values.putAll(
                 Map.ofEntries(
                         Map.entry("name", name),

@@ -10,6 +10,7 @@ import io.tempo.benchmarks.MarketTruth.Sum;
 import io.tempo.core.json.Json;
 
 import java.io.IOException;
+import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -63,7 +64,10 @@ final class PageCheck {
                     "status %d for %s: %s".formatted(one.status(), path, one.body().strip()));
             require(one.partial().isEmpty(), "partial answer for " + path + ": " + one.partial());
             try {
-                check(path, parameters(one), one.body());
+                Map<String, String> parameters = parameters(one.uri());
+                if (parameters.containsKey("start")) {
+                    check(path, parameters, Json.MAPPER.readTree(one.body()));
+                }
             } catch (WrongAnswerException e) {
                 throw new WrongAnswerException(path + ": " + e.getMessage());
             }
@@ -74,9 +78,18 @@ final class PageCheck {
                         .formatted(counts, exact, estimates);
     }
 
-    private static Map<String, String> parameters(Exchange one) {
+    /**
+     * Checks the response to one request.
+     *
+     * @throws WrongAnswerException if it is wrong
+     */
+    void check(URI uri, JsonNode answer) {
+        check(uri.getPath(), parameters(uri), answer);
+    }
+
+    private static Map<String, String> parameters(URI uri) {
         Map<String, String> parameters = new HashMap<>();
-        for (String pair : String.valueOf(one.uri().getRawQuery()).split("&", -1)) {
+        for (String pair : String.valueOf(uri.getRawQuery()).split("&", -1)) {
             String[] parts = pair.split("=", 2);
             parameters.put(
                     parts[0], URLDecoder.decode(parts[parts.length - 1], StandardCharsets.UTF_8));
@@ -84,15 +97,10 @@ final class PageCheck {
         return parameters;
     }
 
-    private void check(String path, Map<String, String> parameters, String body)
-            throws IOException {
-        if (!parameters.containsKey("start")) {
-            return;
-        }
+    private void check(String path, Map<String, String> parameters, JsonNode answer) {
         start = Long.parseLong(parameters.get("start"));
         end = Long.parseLong(parameters.get("end"));
         String query = parameters.getOrDefault("q", "");
-        JsonNode answer = Json.MAPPER.readTree(body);
         filter = opened;
         if (path.equals("/api/metrics/query_range")
                 && query.matches(".*kind = consumer.*\\| rate\\(\\) with.*")

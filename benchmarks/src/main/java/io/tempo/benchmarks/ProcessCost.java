@@ -1,9 +1,12 @@
 package io.tempo.benchmarks;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -20,24 +23,54 @@ final class ProcessCost {
         return tree(process)
                 .map(handle -> read(handle, "stat"))
                 .filter(stat -> !stat.isEmpty())
-                .mapToDouble(
-                        stat -> {
-                            String[] fields =
-                                    stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-                            return (Long.parseLong(fields[11]) + Long.parseLong(fields[12]))
-                                    / TICKS_PER_SECOND;
-                        })
+                .mapToDouble(ProcessCost::cpuSeconds)
+                .sum();
+    }
+
+    private static double cpuSeconds(String stat) {
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+        return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / TICKS_PER_SECOND;
+    }
+
+    /** The CPU time of a thread so far. Linux keeps 15 characters of its name. */
+    record ThreadTime(long id, String name, double cpuSeconds) {}
+
+    /** The running threads of one process. */
+    static List<ThreadTime> threads(ProcessHandle process) {
+        String[] ids = new File("/proc/" + process.pid() + "/task").list();
+        List<ThreadTime> threads = new ArrayList<>();
+        for (String id : ids == null ? new String[0] : ids) {
+            String stat = read(process, "task/" + id + "/stat");
+            if (!stat.isEmpty()) {
+                String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
+                threads.add(new ThreadTime(Long.parseLong(id), name, cpuSeconds(stat)));
+            }
+        }
+        return threads;
+    }
+
+    /** The CPU time of one process, with that of its threads that have ended. */
+    static double cpuSeconds(ProcessHandle process) {
+        String stat = read(process, "stat");
+        return stat.isEmpty() ? 0 : cpuSeconds(stat);
+    }
+
+    /** The resident memory of one process now. */
+    static long residentMegabytes(ProcessHandle process) {
+        return megabytes(process, "VmRSS:");
+    }
+
+    private static long megabytes(ProcessHandle process, String field) {
+        return read(process, "status")
+                .lines()
+                .filter(line -> line.startsWith(field))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) / 1024)
                 .sum();
     }
 
     /** The peak of resident memory of the largest one. */
     static long peakMegabytes(Process process) {
-        return tree(process)
-                .flatMap(handle -> read(handle, "status").lines())
-                .filter(line -> line.startsWith("VmHWM:"))
-                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) / 1024)
-                .max()
-                .orElse(0);
+        return tree(process).mapToLong(handle -> megabytes(handle, "VmHWM:")).max().orElse(0);
     }
 
     /** File descriptors of one process, sockets included. */

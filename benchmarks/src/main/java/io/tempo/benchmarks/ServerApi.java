@@ -186,6 +186,14 @@ final class ServerApi implements AutoCloseable {
         return new String(answer(PROBE_TENANT, "/metrics", "*/*"), StandardCharsets.UTF_8);
     }
 
+    /** The sum of all series of one of the server's own metrics. */
+    double metric(String name) throws IOException, InterruptedException {
+        return scrape().lines()
+                .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+    }
+
     /** Gets a trace as Grafana does; fails if there is none. */
     void trace(String tenant, String id) throws IOException, InterruptedException {
         answer(tenant, "/api/v2/traces/" + id, "application/protobuf");

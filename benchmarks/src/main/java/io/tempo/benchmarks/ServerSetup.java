@@ -21,6 +21,9 @@ import java.util.stream.Stream;
  */
 record ServerSetup(List<String> command, Path folder, ServerApi api) implements AutoCloseable {
 
+    /** The default of {@code live_store.flush_check_period}. */
+    static final String SWEEP = "5s";
+
     private static final String LOCAL_STORAGE =
             """
             storage:
@@ -33,7 +36,12 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
             """;
 
     private static String yaml(
-            int httpPort, int grpcPort, int otlpPort, String processors, boolean isPatient) {
+            int httpPort,
+            int grpcPort,
+            int otlpPort,
+            String processors,
+            boolean isPatient,
+            String sweep) {
         return """
         multitenancy_enabled: true
         usage_report:
@@ -55,6 +63,7 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
           bind_addr: [127.0.0.1]
           bind_port: 0
         live_store:
+          flush_check_period: %s
           shutdown_marker_dir: markers
           ring:
             instance_addr: 127.0.0.1
@@ -76,6 +85,7 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                         httpPort,
                         grpcPort,
                         otlpPort,
+                        sweep,
                         processors);
     }
 
@@ -86,7 +96,13 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
      */
     static ServerSetup create(List<String> program, Path folder) throws IOException {
         return create(
-                program, folder, "span-metrics, service-graphs", LOCAL_STORAGE, true, freePorts());
+                program,
+                folder,
+                "span-metrics, service-graphs",
+                LOCAL_STORAGE,
+                true,
+                SWEEP,
+                freePorts());
     }
 
     /**
@@ -103,15 +119,27 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
     static ServerSetup inBucket(
             List<String> program, Path folder, SlowBucket bucket, String more, boolean isPatient)
             throws IOException {
-        return create(program, folder, "", storage(bucket, "1m") + more, isPatient, freePorts());
+        return create(
+                program, folder, "", storage(bucket, "1m") + more, isPatient, SWEEP, freePorts());
     }
 
-    /** Likewise, on given ports, with the default time limits, and with a poll every hour. */
-    static ServerSetup withRarePolls(
-            List<String> program, Path folder, SlowBucket bucket, String more, ClusterOptions ports)
+    /**
+     * Likewise, on given ports, and with the default time limits.
+     *
+     * @param poll the interval between listings of the bucket, such as {@code 1h}
+     * @param sweep the interval at which the live-store looks for blocks to cut
+     */
+    static ServerSetup onPorts(
+            List<String> program,
+            Path folder,
+            SlowBucket bucket,
+            String poll,
+            String sweep,
+            String more,
+            ClusterOptions ports)
             throws IOException {
         Ports own = new Ports(ports.port, ports.port + 1, ports.otlpPort);
-        return create(program, folder, "", storage(bucket, "1h") + more, false, own);
+        return create(program, folder, "", storage(bucket, poll) + more, false, sweep, own);
     }
 
     private static String storage(SlowBucket bucket, String poll) {
@@ -140,13 +168,15 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
             String processors,
             String more,
             boolean isPatient,
+            String sweep,
             Ports ports)
             throws IOException {
         Path yaml = Files.createDirectories(folder).resolve("tempo.yaml").toAbsolutePath();
         List<String> command = new ArrayList<>(absolute(program));
         command.add("-config.file=" + yaml);
         Files.writeString(
-                yaml, yaml(ports.http, ports.grpc, ports.otlp, processors, isPatient) + more);
+                yaml,
+                yaml(ports.http, ports.grpc, ports.otlp, processors, isPatient, sweep) + more);
         return new ServerSetup(command, folder, new ServerApi(uri(ports.http), uri(ports.otlp)));
     }
 

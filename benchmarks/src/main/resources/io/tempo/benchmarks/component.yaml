@@ -47,7 +47,9 @@ querier:
   frontend_worker: {frontend_address: "127.0.0.1:<frontend>", id: <name>}
 backend_scheduler:
   local_work_path: "<folder>"
+  provider: <provider>
 backend_worker:
+  backoff: <backoff>
   compaction: {block_retention: <retention>}
   backend_scheduler_addr: 127.0.0.1:<scheduler>
   ring: {instance_addr: 127.0.0.1}
