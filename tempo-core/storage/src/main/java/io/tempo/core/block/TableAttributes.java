@@ -299,7 +299,8 @@ final class TableAttributes {
 
     private AttributeColumn read(String key) throws IOException {
         int owners = ownerCount.getAsInt();
-        if (owners == 0) {
+        // Callers try many spellings of a key, and a column takes 9 bytes for each owner.
+        if (owners == 0 || !mayHave(key)) {
             return null;
         }
         AttributeColumnBuilder column = new AttributeColumnBuilder(owners);
