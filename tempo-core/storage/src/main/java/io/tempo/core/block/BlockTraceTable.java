@@ -48,6 +48,15 @@ final class BlockTraceTable implements TraceTable {
     /** Decoded bytes for each stored one, about. */
     private static final int COMPRESSION = 4;
 
+    private static final List<NumberField> STORED_SPAN_NUMBERS =
+            List.of(
+                    NumberField.SPAN_ID,
+                    NumberField.SPAN_PARENT_ID,
+                    NumberField.SPAN_START,
+                    NumberField.SPAN_DURATION,
+                    NumberField.SPAN_KIND,
+                    NumberField.SPAN_STATUS);
+
     private final RowRange rows;
     private final BlockSchema schema;
     private final StoredTrees trees;
@@ -415,7 +424,31 @@ final class BlockTraceTable implements TraceTable {
 
     @Override
     public TraceTable select(int... traces) {
-        return new BlockTraceTable(rows.select(traces));
+        BlockTraceTable selected = new BlockTraceTable(rows.select(traces));
+        // Scattered traces lie in most pages, so decoding them costs as much as the whole column.
+        for (NumberField field : STORED_SPAN_NUMBERS) {
+            long[] column = numbers[field.ordinal()];
+            if (column != null) {
+                selected.numbers[field.ordinal()] = ofSpansIn(traces, column);
+            }
+        }
+        return selected;
+    }
+
+    private long[] ofSpansIn(int[] traces, long[] column) {
+        int[] start = traceSpanStart();
+        int count = 0;
+        for (int trace : traces) {
+            count += start[trace + 1] - start[trace];
+        }
+        long[] picked = new long[count];
+        int at = 0;
+        for (int trace : traces) {
+            int spans = start[trace + 1] - start[trace];
+            System.arraycopy(column, start[trace], picked, at, spans);
+            at += spans;
+        }
+        return picked;
     }
 
     @Override

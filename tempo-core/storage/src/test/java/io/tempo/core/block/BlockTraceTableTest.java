@@ -132,6 +132,21 @@ class BlockTraceTableTest {
     }
 
     @Test
+    void aSelectionTakesDecodedNumbersFromItsTableWithoutReading() throws IOException {
+        BlockReader reader = blockOfTracesWithin(Duration.ofMillis(1));
+        int[] traces = {0, 2, 3, reader.rows(0) - 1};
+        for (NumberField field : List.of(NumberField.SPAN_ID, NumberField.SPAN_START)) {
+            long[] stored = reader.table(0).select(traces).numbers(field);
+            TraceTable table = reader.table(0);
+            table.numbers(field);
+            long bytesRead = table.bytesRead();
+
+            assertThat(table.select(traces).numbers(field)).isEqualTo(stored);
+            assertThat(table.bytesRead()).isEqualTo(bytesRead);
+        }
+    }
+
+    @Test
     void startTimesThatAreStoredAsDifferencesAreNotCached() throws IOException {
         BlockReader reader = blockOfTracesWithin(Duration.ofMillis(1));
         reader.table(0).numbers(NumberField.SPAN_START);

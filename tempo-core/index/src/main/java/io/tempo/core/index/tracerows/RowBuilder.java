@@ -110,6 +110,13 @@ final class RowBuilder {
     private final Supplier<Verdicts> naming;
     private final Outcome[] outcomes;
     private final int[] withErrors;
+
+    /**
+     * Whether the table is no larger than a batch, and mostly has errors. A selection of these
+     * traces would decode the table's columns a second time.
+     */
+    private final boolean judgesInPlace;
+
     private final IdentityHashMap<TraceCause, ErrorType> errorTypes = new IdentityHashMap<>();
     private final TraceRows.Builder traces = new TraceRows.Builder();
     private final SpanRows.Builder spans = new SpanRows.Builder();
@@ -121,6 +128,9 @@ final class RowBuilder {
     private int judged;
 
     private Verdicts batch;
+
+    /** The position of the last judged trace in the table of {@link #batch}. */
+    private int inBatch;
 
     RowBuilder(TraceTable table) {
         this.table = table;
@@ -150,6 +160,9 @@ final class RowBuilder {
         naming = Suppliers.memoize(() -> new Verdicts(table));
         outcomes = new Outcome[table.traceCount()];
         withErrors = IntStream.range(0, table.traceCount()).filter(this::hasErrors).toArray();
+        judgesInPlace =
+                table.traceCount() <= JUDGED_AT_A_TIME
+                        && 2 * withErrors.length >= table.traceCount();
     }
 
     TableRows make() {
@@ -236,14 +249,17 @@ final class RowBuilder {
         if (judged == withErrors.length || withErrors[judged] != trace) {
             return List.of();
         }
-        int inBatch = judged % JUDGED_AT_A_TIME;
-        if (inBatch == 0) {
-            int end = Math.min(withErrors.length, judged + JUDGED_AT_A_TIME);
-            TraceTable selected = table.select(Arrays.copyOfRange(withErrors, judged, end));
-            selected.readAhead(DetailsReader.COLUMNS);
-            batch = new Verdicts(selected);
+        if (judged % JUDGED_AT_A_TIME == 0) {
+            TraceTable judgedTable = table;
+            if (!judgesInPlace) {
+                int end = Math.min(withErrors.length, judged + JUDGED_AT_A_TIME);
+                judgedTable = table.select(Arrays.copyOfRange(withErrors, judged, end));
+            }
+            judgedTable.readAhead(DetailsReader.COLUMNS);
+            batch = new Verdicts(judgedTable);
             errorTypes.clear();
         }
+        inBatch = judgesInPlace ? trace : judged % JUDGED_AT_A_TIME;
         judged++;
         List<Verdict> verdicts = batch.of(inBatch);
         outcomes[trace] =
@@ -324,7 +340,7 @@ final class RowBuilder {
             return;
         }
         int position = errors;
-        for (Verdict.Origin origin : batch.ofLogged((judged - 1) % JUDGED_AT_A_TIME, orphans)) {
+        for (Verdict.Origin origin : batch.ofLogged(inBatch, orphans)) {
             traces.add(error(trace, origin, 1));
             traces.add(
                     orphan(from + origin.span(), Outcome.HANDLED, Verdict.Reach.OTHER, position++));
