@@ -1,13 +1,11 @@
 package io.tempo.livestore;
 
-import com.google.common.primitives.Bytes;
-import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 
 import io.tempo.core.ingest.RequestPart;
 import io.tempo.core.otlp.Fingerprint;
+import io.tempo.core.otlp.ProtoWriter;
 import io.tempo.core.otlp.SpanBatch;
 
 import java.io.IOException;
@@ -32,6 +30,9 @@ sealed interface SegmentRecord {
     byte CARRIED = 2;
 
     int PART_FIELD = 2047;
+
+    /** The tag and the length of that field, at most. */
+    int PART_FIELD_BYTES = 7;
 
     /**
      * A request.
@@ -60,10 +61,11 @@ sealed interface SegmentRecord {
         if (part.spans().isEmpty() && spans.length == batch.spanCount()) {
             return ByteBuffer.wrap(batch.body(), batch.requestOffset(), batch.wireBytes());
         }
-        UnknownFieldSet.Field value =
-                UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.copyFrom(part.toBytes())).build();
-        UnknownFieldSet field = UnknownFieldSet.newBuilder().addField(PART_FIELD, value).build();
-        return ByteBuffer.wrap(Bytes.concat(field.toByteArray(), batch.encode(spans)));
+        byte[] ordinals = part.toBytes();
+        ProtoWriter body = new ProtoWriter(PART_FIELD_BYTES + ordinals.length + batch.encodedBytes(spans));
+        body.bytes(PART_FIELD, ordinals);
+        batch.encode(spans, body);
+        return ByteBuffer.wrap(body.array(), 0, body.size());
     }
 
     /** Which spans of which request a {@link Pushed} record has; empty if that is not known. */

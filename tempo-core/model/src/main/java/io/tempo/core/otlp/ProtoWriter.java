@@ -12,6 +12,9 @@ import java.util.Arrays;
  */
 public final class ProtoWriter {
 
+    /** Room that each write wants beyond its content, for a tag and a number. */
+    static final int SPARE_BYTES = 20;
+
     private byte[] bytes;
     private int size;
 
@@ -41,21 +44,21 @@ public final class ProtoWriter {
 
     /** A field of one of the integer types but {@code sint} and {@code fixed}. */
     public void varint(int field, long value) {
-        ensure(20);
+        ensure(SPARE_BYTES);
         size = Varint.put(bytes, size, (long) field << 3 | MessageType.VARINT);
         size = Varint.put(bytes, size, value);
     }
 
     /** A field of 8 bytes; for a {@code double}, its bits. */
     public void fixed64(int field, long value) {
-        ensure(20);
+        ensure(SPARE_BYTES);
         size = Varint.put(bytes, size, (long) field << 3 | MessageType.FIXED64);
         LittleEndian.putLong(bytes, size, value);
         size += 8;
     }
 
     void fixed32(int field, int value) {
-        ensure(20);
+        ensure(SPARE_BYTES);
         size = Varint.put(bytes, size, (long) field << 3 | MessageType.FIXED32);
         LittleEndian.putInt(bytes, size, value);
         size += 4;
@@ -78,7 +81,7 @@ public final class ProtoWriter {
      * @return where in {@link #array} they belong
      */
     public int room(int field, int length) {
-        ensure(20 + (long) length);
+        ensure(SPARE_BYTES + (long) length);
         size = Varint.put(bytes, size, (long) field << 3 | MessageType.BYTES);
         size = Varint.put(bytes, size, length);
         size += length;
@@ -92,7 +95,7 @@ public final class ProtoWriter {
 
     /** A string in UTF-8; each surrogate without its partner becomes U+FFFD. */
     void text(int field, char[] chars, int offset, int length) {
-        ensure(20 + 3L * length);
+        ensure(SPARE_BYTES + 3L * length);
         int mark = begin(field);
         int end = offset + length;
         for (int i = offset; i < end; i++) {
@@ -130,7 +133,7 @@ public final class ProtoWriter {
 
     /** Begins an embedded message; hand the result to {@link #end}. */
     public int begin(int field) {
-        ensure(20);
+        ensure(SPARE_BYTES);
         size = Varint.put(bytes, size, (long) field << 3 | MessageType.BYTES);
         size++;
         return size;

@@ -27,6 +27,9 @@ public final class SpanBatch {
 
     private static final byte[] SERVICE_NAME = "service.name".getBytes(StandardCharsets.UTF_8);
 
+    /** The tag and the length of an embedded message, at most. */
+    private static final int FIELD_BYTES = 6;
+
     final byte[] body;
     private final int requestOffset;
     private final int wireBytes;
@@ -191,8 +194,29 @@ public final class SpanBatch {
 
     /** Likewise, the spans of these ascending numbers. */
     public byte[] encode(int[] spans) {
-        int spanBytes = Arrays.stream(spans).map(span -> spanLength[span]).sum();
-        ProtoWriter out = new ProtoWriter(spanBytes + spanBytes / 8);
+        ProtoWriter out = new ProtoWriter(encodedBytes(spans));
+        encode(spans, out);
+        return out.toByteArray();
+    }
+
+    /** The room with which a {@link ProtoWriter} rarely grows to encode these spans. */
+    public int encodedBytes(int[] spans) {
+        long bytes = ProtoWriter.SPARE_BYTES;
+        int scope = -1;
+        for (int span : spans) {
+            bytes += FIELD_BYTES + spanLength[span];
+            if (spanScope[span] != scope) {
+                scope = spanScope[span];
+                bytes += 4L * FIELD_BYTES + scopeLength[scope];
+                bytes += resourceLength[scopeResource[scope]];
+            }
+        }
+        // A resource counts once for each of its scopes, which a request can make excessive.
+        return (int) Math.min(bytes, (long) wireBytes + ProtoWriter.SPARE_BYTES);
+    }
+
+    /** As {@link #encode(int[])}, after what a writer already has. */
+    public void encode(int[] spans, ProtoWriter out) {
         for (int i = 0; i < spans.length; ) {
             int resource = spanResource(spans[i]);
             int resourceSpans = out.begin(1);
@@ -208,7 +232,6 @@ public final class SpanBatch {
             }
             out.end(resourceSpans);
         }
-        return out.toByteArray();
     }
 
     /** The spans of these ascending numbers, as the batch of a request of their own. */
