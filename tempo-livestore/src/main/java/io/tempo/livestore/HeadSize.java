@@ -6,8 +6,8 @@ import java.util.Optional;
 
 /**
  * Decides when a tenant's head is full, and with how much room the next one begins. Columns that
- * grow by doubling allocate up to four times what they hold, so a head that follows a full one gets
- * its final size at once. Guarded by the tenant's lock.
+ * grow by doubling allocate up to four times what they hold, so a head that follows a large one
+ * gets its final size at once. Guarded by the tenant's lock.
  */
 final class HeadSize {
 
@@ -22,6 +22,15 @@ final class HeadSize {
 
     /** It begins with at most this multiple of a full segment's size. */
     private static final double GROWTH = 1.05;
+
+    /**
+     * After a head that was cut for its age, it begins with this multiple of that one's size, since
+     * further spans of its traces arrive after the cut.
+     */
+    private static final double GROWTH_BY_AGE = 1.25;
+
+    /** Smaller columns grow cheaply, and thousands of tenants may have such heads. */
+    private static final long LEAST_PLANNED_BYTES = 4 << 20;
 
     /** It is cut when its traces are expected to fill this much of it; the rest is a margin. */
     private static final double EXPECTED_FILL = 0.85;
@@ -72,17 +81,25 @@ final class HeadSize {
 
     /** Notes a head that was cut for its size. */
     void filled(Segment head) {
+        plan(head, GROWTH / Math.min(1, fill(head)));
+    }
+
+    /** Notes a head that was cut because its time was over. */
+    void aged(Segment head) {
+        if (head.sizes().memoryBytes() >= LEAST_PLANNED_BYTES) {
+            plan(head, Math.min(GROWTH_BY_AGE, GROWTH / Math.min(1, fill(head))));
+        }
+    }
+
+    private void plan(Segment head, double growth) {
         ColumnSizes used = head.sizes();
-        next =
-                proportions
-                        .orElse(used)
-                        .scaledTo(
-                                (long)
-                                        Math.min(
-                                                used.memoryBytes()
-                                                        / Math.min(1, fill(head))
-                                                        * GROWTH,
-                                                maxMemoryBytes * ROOM_PART));
+        double bytes = Math.min(used.memoryBytes() * growth, maxMemoryBytes * ROOM_PART);
+        next = proportions.orElse(used).scaledTo((long) bytes);
+    }
+
+    /** Notes that no span has followed the last head, whose size so says little about the next. */
+    void paused() {
+        next = ColumnSizes.SMALL;
     }
 
     /** Heap bytes that the next head will begin with. */

@@ -32,11 +32,42 @@ class HeadSizeTest {
 
     private void fill(Segment head) throws OtlpException {
         while (!size.isFull(head)) {
-            byte[] request = load.request(requests++, 1_767_225_600_000_000_000L);
-            SpanBatch batch = OtlpScanner.scan(request);
-            head.append(batch, IntStream.range(0, batch.spanCount()).toArray(), 0, 0, 0);
+            append(head);
         }
         size.filled(head);
+    }
+
+    /** Cuts a head for its age, when its spans use so many bytes. */
+    private void age(Segment head, long bytes) throws OtlpException {
+        while (head.sizes().memoryBytes() < bytes) {
+            append(head);
+        }
+        size.aged(head);
+    }
+
+    private void append(Segment head) throws OtlpException {
+        byte[] request = load.request(requests++, 1_767_225_600_000_000_000L);
+        SpanBatch batch = OtlpScanner.scan(request);
+        head.append(batch, IntStream.range(0, batch.spanCount()).toArray(), 0, 0, 0);
+    }
+
+    @Test
+    void aLargeHeadCutForItsAgeIsFollowedByOneThatNeedNotGrow() throws OtlpException {
+        age(begin(), HEAD_BYTES / 2);
+        Segment head = begin();
+        var empty = head.columns();
+        age(head, HEAD_BYTES / 2);
+        assertThat(head.columns().spanId).isSameAs(empty.spanId);
+        assertThat(head.columns().spanAttributes.value()).isSameAs(empty.spanAttributes.value());
+    }
+
+    @Test
+    void noRoomIsTakenAheadAfterASmallHeadOrAPause() throws OtlpException {
+        age(begin(), HEAD_BYTES / 8);
+        assertThat(size.takeRoom(memory)).isEqualTo(ColumnSizes.SMALL);
+        age(begin(), HEAD_BYTES / 2);
+        size.paused();
+        assertThat(size.takeRoom(memory)).isEqualTo(ColumnSizes.SMALL);
     }
 
     @Test
