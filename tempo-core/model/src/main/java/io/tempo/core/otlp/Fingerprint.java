@@ -1,9 +1,7 @@
 package io.tempo.core.otlp;
 
-import com.google.common.hash.Hasher;
-import com.google.common.hash.Hashing;
-
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 
 /**
  * Identifies encoded spans by 128 bits of MurmurHash3, to recognize a retry. Fingerprints are
@@ -16,16 +14,14 @@ public record Fingerprint(long high, long low) {
 
     /** The fingerprint of a range of an array. */
     public static Fingerprint of(byte[] bytes, int offset, int length) {
-        return read(
-                ByteBuffer.wrap(Hashing.murmur3_128().hashBytes(bytes, offset, length).asBytes()));
+        return Murmur3.hash(bytes, offset, length, new byte[0]);
     }
 
     /** The fingerprint of a key together with a value. */
     public static Fingerprint of(byte[] key, byte[] value) {
-        Hasher hasher = Hashing.murmur3_128().newHasher();
-        return read(
-                ByteBuffer.wrap(
-                        hasher.putBytes(value).putBytes(key).putInt(key.length).hash().asBytes()));
+        ByteBuffer suffix =
+                ByteBuffer.allocate(key.length + Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        return Murmur3.hash(value, 0, value.length, suffix.put(key).putInt(key.length).array());
     }
 
     /**
