@@ -54,9 +54,14 @@ public final class PageOutput {
 
     /** The bytes without their length. */
     public void writeRaw(byte[] value) {
-        reserve(value.length);
-        System.arraycopy(value, 0, bytes, size, value.length);
-        size += value.length;
+        writeRaw(value, 0, value.length);
+    }
+
+    /** Likewise, a range of them. */
+    public void writeRaw(byte[] value, int offset, int length) {
+        reserve(length);
+        System.arraycopy(value, offset, bytes, size, length);
+        size += length;
     }
 
     /** The length as a varint, then the bytes. */
@@ -80,6 +85,16 @@ public final class PageOutput {
 
     public int size() {
         return size;
+    }
+
+    /** The array that is written to, until the next call that writes. */
+    public byte[] array() {
+        return bytes;
+    }
+
+    /** Begins again, with the memory that it has. */
+    public void clear() {
+        size = 0;
     }
 
     public byte[] toByteArray() {

@@ -20,6 +20,7 @@ final class DictionaryBuilder {
     private final long[] elements;
     private final int maxValues;
     private final ByteDictionary encoded = new ByteDictionary(64);
+    private final PageOutput out = new PageOutput();
 
     // Most values were seen shortly before, and need not be encoded again.
     private final byte[] recentTypes = new byte[1 << RECENT_BITS];
@@ -45,21 +46,23 @@ final class DictionaryBuilder {
     }
 
     private int intern(byte type, long value) {
-        PageOutput out = new PageOutput();
+        out.clear();
         out.writeByte(type);
-        write(type, value, out);
-        int number = encoded.intern(out.toByteArray());
+        write(type, value);
+        int number = encoded.intern(out.array(), 0, out.size());
         int bytes = encoded.strings().offset(encoded.size());
         return number > maxValues || bytes > VALUE_BYTES * maxValues ? FULL : number;
     }
 
-    private void write(byte type, long value, PageOutput out) {
+    private void write(byte type, long value) {
         if (type == ValueType.STRING || type == ValueType.OTHER) {
-            out.writeBytes(strings.get((int) value));
+            int id = (int) value;
+            out.writeVarint(strings.length(id));
+            out.writeRaw(strings.bytes(), strings.offset(id), strings.length(id));
         } else if (ValueType.isArray(type)) {
             out.writeVarint(ValueType.arrayCount(value));
             for (int i = 0; i < ValueType.arrayCount(value); i++) {
-                write(ValueType.elementType(type), elements[ValueType.arrayStart(value) + i], out);
+                write(ValueType.elementType(type), elements[ValueType.arrayStart(value) + i]);
             }
         } else {
             out.writeZigzag(type == ValueType.EMPTY_ARRAY ? 0 : value);

@@ -1,8 +1,8 @@
 package io.tempo.core.index.flat;
 
+import io.tempo.core.index.tracerows.HashIndex;
+
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntUnaryOperator;
 
@@ -44,14 +44,12 @@ final class DistinctResources {
         int[] divided = new int[numbers.length];
         int[] valueOf = new int[MAX];
         boolean[] seen = new boolean[count];
-        Map<Long, Integer> added = new HashMap<>();
+        HashIndex added = new HashIndex(0);
         for (int stored = 0; stored < numbers.length; stored++) {
             int origin = numbers[stored];
             int number = origin;
             if (seen[origin] && valueOf[origin] != values[stored]) {
-                number =
-                        added.computeIfAbsent(
-                                (long) values[stored] * MAX + origin, _ -> count + added.size());
+                number = count + added.add((long) values[stored] * MAX + origin);
                 if (number == MAX) {
                     return Optional.empty();
                 }

@@ -41,6 +41,11 @@ final class GroupCounts {
         }
     }
 
+    /** Removes all counts, and keeps their room. */
+    void clear() {
+        size = 0;
+    }
+
     /** Adds encoded counts of the same layer. */
     void add(ByteBuffer encoded) throws IOException {
         for (Reader in = new Reader(encoded); in.next(); ) {
@@ -106,12 +111,14 @@ final class GroupCounts {
         private final long[] byBin = new long[2 * Precision.BIN_LIMIT];
         private final long[] used = new long[byBin.length / Long.SIZE];
 
-        /** The counts in a layer that theirs covers, sorted. */
+        private final GroupCounts coarse = new GroupCounts();
+
+        /** The counts in a layer that theirs covers, sorted; valid until the next call. */
         GroupCounts convert(GroupCounts counts, Layer from, Layer to) {
             if (from == to) {
                 return counts;
             }
-            GroupCounts coarse = new GroupCounts();
+            coarse.clear();
             int ratio = to.seconds / from.seconds;
             for (int i = 0; i < counts.size; ) {
                 long cell = counts.cell(i) / ratio;
@@ -145,23 +152,20 @@ final class GroupCounts {
             high = Math.max(high, bin(i));
         }
         int width = high - low + 1;
-        long[] gaps = new long[size];
-        long[] counts = new long[size];
+        // The first pass chooses the codes by the mean length in bits: unlike the mean value, one
+        // span far from the rest hardly moves it.
         int places = 0;
         long spans = 0;
-        long before = -1;
-        for (int i = 0; i < size; i++) {
-            long place = (cell(i) - cell(0)) * width + bin(i) - low;
-            if (place != before) {
-                gaps[places++] = place - before - 1;
-                before = place;
-            }
-            counts[places - 1] += count(i);
-            spans += count(i);
+        long gapBits = 0;
+        long countBits = 0;
+        for (Places place = new Places(low, width); place.next(); places++) {
+            spans += place.count;
+            gapBits += Long.SIZE - Long.numberOfLeadingZeros(place.gap);
+            countBits += Long.SIZE - Long.numberOfLeadingZeros(place.count);
         }
         boolean repeats = spans <= places + places / 16;
-        int gapOrder = order(gaps, places);
-        int countOrder = order(counts, places) - 1;
+        int gapOrder = (int) (gapBits / places);
+        int countOrder = (int) (countBits / places) - 1;
         BitOutput out = new BitOutput();
         out.write(repeats ? spans : places, SMALL);
         out.write(cell(0), CELL);
@@ -169,29 +173,51 @@ final class GroupCounts {
         out.write(width, SMALL);
         out.write(gapOrder, SMALL);
         out.write(repeats ? 0 : countOrder + 1, 0);
-        for (int i = 0; i < places; i++) {
+        for (Places place = new Places(low, width); place.next(); ) {
             if (repeats) {
-                out.write(gaps[i] + 1, gapOrder);
-                for (long again = 1; again < counts[i]; again++) {
+                out.write(place.gap + 1, gapOrder);
+                for (long again = 1; again < place.count; again++) {
                     out.write(0, gapOrder);
                 }
             } else {
-                out.write(gaps[i], gapOrder);
-                out.write(counts[i] - 1, countOrder);
+                out.write(place.gap, gapOrder);
+                out.write(place.count - 1, countOrder);
             }
         }
         return out.toBytes();
     }
 
-    /**
-     * The mean length in bits: unlike the mean value, one span far from the rest hardly moves it.
-     */
-    private static int order(long[] values, int count) {
-        long bits = 0;
-        for (int i = 0; i < count; i++) {
-            bits += Long.SIZE - Long.numberOfLeadingZeros(values[i]);
+    /** Walks over the distinct places of sorted entries, in a rectangle of some bins. */
+    private final class Places {
+        private final int low;
+        private final int width;
+        private int entry;
+        private long place = -1;
+
+        /** The empty places since the previous one. */
+        long gap;
+
+        long count;
+
+        Places(int low, int width) {
+            this.low = low;
+            this.width = width;
         }
-        return (int) (bits / count);
+
+        boolean next() {
+            if (entry == size) {
+                return false;
+            }
+            long before = place;
+            place = (cell(entry) - cell(0)) * width + bin(entry) - low;
+            gap = place - before - 1;
+            long key = entries[entry] >>> COUNT_BITS;
+            count = 0;
+            do {
+                count += count(entry++);
+            } while (entry < size && entries[entry] >>> COUNT_BITS == key);
+            return true;
+        }
     }
 
     /** Walks over encoded counts in ascending order; a place may repeat. For one thread. */

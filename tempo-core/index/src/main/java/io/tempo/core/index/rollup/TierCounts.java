@@ -53,8 +53,9 @@ final class TierCounts {
             bytes += run.length + RUN_BYTES;
         }
 
-        GroupCounts merged(int group) throws IOException {
-            GroupCounts counts = new GroupCounts();
+        /** Decodes the runs of a group into {@code counts}, in place of what that had. */
+        GroupCounts merged(int group, GroupCounts counts) throws IOException {
+            counts.clear();
             for (byte[] run : byGroup.get(group)) {
                 counts.add(ByteBuffer.wrap(run));
             }
@@ -67,8 +68,9 @@ final class TierCounts {
         /** Converts these counts to a layer that this one covers, with one run for each group. */
         Runs in(Layer other) throws IOException {
             Runs runs = new Runs(other);
+            GroupCounts decoded = new GroupCounts();
             for (int group = 0; group < byGroup.size(); group++) {
-                runs.add(group, merged(group), layer);
+                runs.add(group, merged(group, decoded), layer);
             }
             return runs;
         }
@@ -170,13 +172,14 @@ final class TierCounts {
             bufferedBytes = 0;
         }
         Map<Layer, byte[]> pages = new EnumMap<>(Layer.class);
+        GroupCounts decoded = new GroupCounts();
         for (Runs runs : kept) {
             Map<Layer, PageOutput> open = new EnumMap<>(Layer.class);
             wanted.stream()
                     .filter(layer -> runs.layer.covers(layer) && !pages.containsKey(layer))
                     .forEach(layer -> open.put(layer, new PageOutput()));
             for (int group = 0; group < buffers.size() && !open.isEmpty(); group++) {
-                GroupCounts counts = hasSpilled ? runs.merged(group) : buffers.get(group);
+                GroupCounts counts = hasSpilled ? runs.merged(group, decoded) : buffers.get(group);
                 open.forEach(
                         (layer, page) ->
                                 page.writeBytes(

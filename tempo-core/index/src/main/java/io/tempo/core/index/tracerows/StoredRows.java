@@ -110,9 +110,10 @@ public final class StoredRows implements RowGroupRows {
             head.writeVarint((long) rows.chunkStarts()[chunk + 1] - rows.chunkStarts()[chunk]);
         }
         long end = 0;
+        PageOutput content = new PageOutput();
         for (SpanRows.Page kind : SpanRows.Page.values()) {
             for (SpanRows chunk : rows.chunks()) {
-                PageOutput content = new PageOutput();
+                content.clear();
                 chunk.page(kind).write(content);
                 byte[] bytes = content.toByteArray();
                 IndexPage page =
