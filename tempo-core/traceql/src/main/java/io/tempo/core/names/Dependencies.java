@@ -226,7 +226,7 @@ public final class Dependencies {
      * condition matches any IP address.
      */
     public static String hostCondition(String field, String host) {
-        return REMOTE_ADDRESS.matcher(host).find()
+        return mayHaveAddress(host) && REMOTE_ADDRESS.matcher(host).find()
                 ? field + " =~ `(" + ADDRESS + ")(:\\d+)?`"
                 : field + " = " + Masks.literal(host);
     }

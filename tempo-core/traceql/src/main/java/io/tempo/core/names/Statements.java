@@ -5,7 +5,6 @@ import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 
-import java.nio.CharBuffer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -109,6 +108,9 @@ public final class Statements {
                     .weigher((String text, String name) -> 150 + text.length() + name.length())
                     .build(CacheLoader.from(Statements::nameOfTemplate));
 
+    /** A look-up is several times as fast as the test for any Unicode letter or digit. */
+    private static final boolean[] ASCII_WORD_PARTS = asciiWordParts();
+
     private Statements() {}
 
     /** The name of a statement that is SQL; "" if it has no word, as when a pool tests a server. */
@@ -200,7 +202,7 @@ public final class Statements {
     /** This runs for nearly every database span, so it allocates nothing for each word. */
     private static String withoutValues(String sql) {
         // No token gets longer.
-        CharBuffer out = CharBuffer.allocate(sql.length());
+        StringBuilder out = new StringBuilder(sql.length());
         boolean escapes = hasEscapes(sql);
         boolean inList = false;
         int at = 0;
@@ -209,31 +211,31 @@ public final class Statements {
             int end = afterSpace(sql, at);
             if (end > at) {
                 if (last(out) != ' ') {
-                    out.put(' ');
+                    out.append(' ');
                 }
             } else if (c == '\''
                     || (c == '"' && (inList || followsEquals(out)) && isLone(sql, at))) {
                 end = afterQuoted(sql, at, escapes);
-                out.put('?');
+                out.append('?');
             } else if ((c == '$' || c == '%') && (end = afterEnclosed(sql, at)) > at) {
-                out.put('?');
+                out.append('?');
             } else if (isWordPart(c) || beginsValue(sql, at, last(out))) {
                 end = afterWord(sql, at);
                 if (isValue(sql, at, end)
                         || (isAbsence(sql, at, end) && (inList || followsEquals(out)))) {
-                    out.put('?');
+                    out.append('?');
                 } else if (end > at + 1 || charAt(sql, end) != '\'') {
                     // A single letter before a quote belongs to the value, as in N'text'.
-                    out.put(sql, at, end);
+                    out.append(sql, at, end);
                     inList = beginsList(sql, at, end) || (inList && charAt(sql, end) == '(');
                 }
             } else {
                 end = at + 1;
-                out.put(c);
+                out.append(c);
             }
             at = end;
         }
-        return out.flip().toString().strip();
+        return out.toString().strip();
     }
 
     /** The character at a position; a space beyond the end. */
@@ -241,8 +243,8 @@ public final class Statements {
         return at < sql.length() ? sql.charAt(at) : ' ';
     }
 
-    private static char last(CharBuffer out) {
-        return out.position() == 0 ? ' ' : out.get(out.position() - 1);
+    private static char last(StringBuilder out) {
+        return out.isEmpty() ? ' ' : out.charAt(out.length() - 1);
     }
 
     /** The end of the white space or comment at a position; {@code at} if there is none. */
@@ -307,9 +309,9 @@ public final class Statements {
         return !sql.startsWith(".", afterQuoted(sql, opening, true));
     }
 
-    private static boolean followsEquals(CharBuffer out) {
-        int at = out.position() - 1;
-        return at > 0 && out.get(out.get(at) == ' ' ? at - 1 : at) == '=';
+    private static boolean followsEquals(StringBuilder out) {
+        int at = out.length() - 1;
+        return at > 0 && out.charAt(out.charAt(at) == ' ' ? at - 1 : at) == '=';
     }
 
     /**
@@ -336,7 +338,15 @@ public final class Statements {
     }
 
     private static boolean isWordPart(char c) {
-        return Character.isLetterOrDigit(c) || c == '_';
+        return c <= Ascii.MAX ? ASCII_WORD_PARTS[c] : Character.isLetterOrDigit(c);
+    }
+
+    private static boolean[] asciiWordParts() {
+        boolean[] parts = new boolean[Ascii.MAX + 1];
+        for (char c = 0; c < parts.length; c++) {
+            parts[c] = Character.isLetterOrDigit(c) || c == '_';
+        }
+        return parts;
     }
 
     private static boolean beginsList(String sql, int from, int to) {
