@@ -2,7 +2,6 @@ package io.tempo.querier.diagnosis.changes;
 
 import com.google.common.collect.Iterables;
 
-import io.tempo.querier.diagnosis.Figures;
 import io.tempo.querier.diagnosis.Operation;
 
 import java.util.ArrayList;
@@ -11,7 +10,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
@@ -188,17 +186,6 @@ final class CallNode {
 
     boolean isOnBothSides(int requests) {
         return Math.min(current.size(), baseline.size()) >= requests;
-    }
-
-    /**
-     * Returns a number for each of the {@link #visits}: 1 if it has the property, and otherwise 0.
-     */
-    double[] flags(Side side, Predicate<Visit> property) {
-        return values(side, visit -> property.test(visit) ? 1 : 0);
-    }
-
-    double share(Side side, Predicate<Visit> property) {
-        return Figures.mean(flags(side, property));
     }
 
     double sum(Side side, ToDoubleFunction<Visit> value) {

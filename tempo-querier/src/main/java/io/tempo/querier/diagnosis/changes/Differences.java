@@ -37,7 +37,7 @@ final class Differences {
 
     static List<Difference> in(CallTree tree, ComparedSamples sides) {
         List<Difference> found = new ArrayList<>();
-        List<Difference> likely = new ArrayList<>();
+        List<OperationNodes> tested = new ArrayList<>();
         List<CallNode> all = tree.nodesWithRests();
         // In a large system most operations are too rare for any test, and are skipped at once.
         for (OperationNodes nodes :
@@ -53,7 +53,7 @@ final class Differences {
                         .or(() -> belowOneParent(nodes, measure))
                         .ifPresent(found::add);
             }
-            TimeChange.likely(pooled).ifPresent(likely::add);
+            tested.add(pooled);
             ErrorChange.of(pooled, sides).ifPresent(found::add);
         }
         List<CallNode> called = all.stream().filter(CallChange::isComparable).toList();
@@ -61,10 +61,14 @@ final class Differences {
                 grouped(tree, called, Differences::withParent, CallChange::varies, _ -> true)) {
             CallChange.of(nodes).ifPresent(found::add);
         }
-        SetMultimap<String, String> neighbours = neighbours(tree);
         List<Difference> blamed = new ArrayList<>(found);
-        blamed.replaceAll(
-                one -> isSlowEdge(one) ? one.blaming(slowEnd(one, likely, neighbours)) : one);
+        if (found.stream().anyMatch(Differences::isSlowEdge)) {
+            List<Difference> likely =
+                    tested.stream().map(TimeChange::likely).flatMap(Optional::stream).toList();
+            SetMultimap<String, String> neighbours = neighbours(tree);
+            blamed.replaceAll(
+                    one -> isSlowEdge(one) ? one.blaming(slowEnd(one, likely, neighbours)) : one);
+        }
         blamed.replaceAll(one -> isConsequence(one, found) ? one.weighted(CONSEQUENCE) : one);
         List<Difference> supported =
                 blamed.stream().map(one -> one.weighted(support(one, blamed))).toList();

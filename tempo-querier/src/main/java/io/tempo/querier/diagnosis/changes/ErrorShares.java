@@ -58,7 +58,9 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
                                         node.root().isOnBothSides(RankScore.MIN_VALUES)
                                                 || isNewAndFails(node));
         Optional<ErrorShares> sampled =
-                Optional.of(inSamples(comparable)).filter(ErrorShares::matter);
+                comparable.nodes().stream().anyMatch(CallNode::hasOrigin)
+                        ? Optional.of(inSamples(comparable)).filter(ErrorShares::matter)
+                        : Optional.empty();
         Calls counted = sides.counts().of(operation.first()).orElse(null);
         if (counted == null || visits(operation, CURRENT).findAny().isEmpty()) {
             return sampled.filter(ErrorShares::isConfirmed);
@@ -242,8 +244,9 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
             double share =
                     node.total(side, visit -> property.test(visit) ? 1 : 0)
                             / Math.max(1, node.totalRequests(side));
-            having += share * node.totalRequests(CURRENT);
-            all += node.totalRequests(CURRENT);
+            double requests = node.totalRequests(CURRENT);
+            having += share * requests;
+            all += requests;
         }
         return having / Math.max(1, all);
     }

@@ -61,18 +61,28 @@ final class TimeChange {
     private final Measure measure;
     private final boolean needsProof;
     private final double before;
-    private final RankScore ranks = new RankScore();
-    private final RatioScore ratios = new RatioScore();
+    private final List<Times> times = new ArrayList<>();
+
+    /** The durations of the calls to one node, in milliseconds. */
+    private record Times(CallNode node, double[] current, double[] baseline, double usual) {}
 
     private TimeChange(OperationNodes nodes, Measure measure, boolean needsProof) {
         this.measure = measure;
         this.needsProof = needsProof;
         this.nodes = nodes;
-        this.before = nodes.mean(node -> Figures.median(times(node, BASELINE)));
+        double sum = 0;
         for (CallNode node : nodes.nodes()) {
-            ranks.add(times(node, CURRENT), times(node, BASELINE));
-            ratios.add(times(node, CURRENT), times(node, BASELINE));
+            double[] baseline = node.values(BASELINE, measure::of);
+            Times own =
+                    new Times(
+                            node,
+                            node.values(CURRENT, measure::of),
+                            baseline,
+                            Figures.median(baseline));
+            times.add(own);
+            sum += own.usual * own.current.length;
         }
+        this.before = sum / nodes.requests(CURRENT);
     }
 
     /**
@@ -107,43 +117,59 @@ final class TimeChange {
     }
 
     private Optional<Difference> ofMedian() {
-        double[] shifts = nodes.nodes().stream().flatMapToDouble(this::shifts).toArray();
+        double[] shifts = times.stream().flatMapToDouble(TimeChange::shifts).toArray();
         double after = Math.max(0, before + Figures.median(shifts));
-        double large = Math.max(MIN_MILLIS, LARGE_SHARE_OF_REQUEST * nodes.requestMillis());
-        boolean isLarge =
-                Figures.differ(before, after, MIN_FACTOR)
-                        || (measure == Measure.SELF
-                                && Math.abs(after - before) * calls(BASELINE) >= large);
-        if (!isLarge || !isConfirmed(ranks, after - before)) {
+        if (!Figures.differ(before, after, MIN_FACTOR) && !isLargeShareOfRequest(after)) {
+            return Optional.empty();
+        }
+        RankScore ranks = new RankScore();
+        times.forEach(own -> ranks.add(own.current, own.baseline));
+        if (!isConfirmed(ranks, after - before)) {
             return Optional.empty();
         }
         List<Visit> examples = nodes.nodes().getFirst().visits(CURRENT);
         return difference(after, 1, Figures.gap(before, after), "", examples);
     }
 
-    private DoubleStream shifts(CallNode node) {
-        double usual = Figures.median(times(node, BASELINE));
-        return Arrays.stream(times(node, CURRENT)).map(time -> time - usual);
+    private boolean isLargeShareOfRequest(double after) {
+        if (measure != Measure.SELF) {
+            return false;
+        }
+        double delta = Math.abs(after - before) * calls(BASELINE);
+        return delta >= MIN_MILLIS && delta >= LARGE_SHARE_OF_REQUEST * nodes.requestMillis();
+    }
+
+    private static DoubleStream shifts(Times times) {
+        return Arrays.stream(times.current).map(time -> time - times.usual);
     }
 
     private Optional<Difference> ofSlowCalls() {
-        RankScore test = new RankScore();
+        double[] limits = new double[times.size()];
         List<Visit> slow = new ArrayList<>();
         double expected = 0;
-        for (CallNode node : nodes.nodes()) {
+        for (int n = 0; n < limits.length; n++) {
+            Times own = times.get(n);
             // Derive the threshold for slow calls from the current and the baseline durations
             // together. One taken from the baseline alone would bias the test.
-            double[] both = Doubles.concat(times(node, BASELINE), times(node, CURRENT));
-            double limit = SLOW_FACTOR * Figures.median(both);
-            Predicate<Visit> isSlow = visit -> measure.of(visit) > limit;
-            test.add(node.flags(CURRENT, isSlow), node.flags(BASELINE, isSlow));
-            expected += node.share(BASELINE, isSlow) * node.requests(CURRENT);
-            node.visits(CURRENT).stream().filter(isSlow).forEach(slow::add);
+            limits[n] = SLOW_FACTOR * Figures.median(Doubles.concat(own.baseline, own.current));
+            expected += Figures.mean(above(limits[n], own.baseline)) * own.current.length;
+            for (int i = 0; i < own.current.length; i++) {
+                if (own.current[i] > limits[n]) {
+                    slow.add(own.node.visits(CURRENT).get(i));
+                }
+            }
         }
-        double after = Visit.typical(slow, measure::of).map(measure::of).orElse(0.0);
-        if (slow.size() < Math.max(MIN_SLOW_CALLS, 2 * expected)
-                || after < SLOW_FACTOR * before
-                || !isConfirmed(test, 1)) {
+        if (slow.size() < Math.max(MIN_SLOW_CALLS, 2 * expected)) {
+            return Optional.empty();
+        }
+        RankScore test = new RankScore();
+        for (int n = 0; n < limits.length; n++) {
+            test.add(
+                    above(limits[n], times.get(n).current),
+                    above(limits[n], times.get(n).baseline));
+        }
+        double after = Visit.typical(slow, measure::of).map(measure::of).orElseThrow();
+        if (after < SLOW_FACTOR * before || !isConfirmed(test, 1)) {
             return Optional.empty();
         }
         double requests = nodes.requests(CURRENT);
@@ -164,7 +190,13 @@ final class TimeChange {
     private boolean isConfirmed(RankScore test, double direction) {
         return test.confirms(direction, nodes.tests())
                 || (test.suggests(direction)
-                        && (!needsProof || ratios.confirms(direction, nodes.tests())));
+                        && (!needsProof || ratios().confirms(direction, nodes.tests())));
+    }
+
+    private RatioScore ratios() {
+        RatioScore ratios = new RatioScore();
+        times.forEach(own -> ratios.add(own.current, own.baseline));
+        return ratios;
     }
 
     /**
@@ -213,7 +245,12 @@ final class TimeChange {
         return nodes.first().children().isEmpty() ? "" : " of self time";
     }
 
-    private double[] times(CallNode node, CallNode.Side side) {
-        return node.values(side, measure::of);
+    /** Returns 1 for each duration above a limit, and 0 for the others. */
+    private static double[] above(double limit, double[] durations) {
+        double[] flags = new double[durations.length];
+        for (int i = 0; i < flags.length; i++) {
+            flags[i] = durations[i] > limit ? 1 : 0;
+        }
+        return flags;
     }
 }

@@ -93,7 +93,7 @@ public final class CallTreeBuilder {
     public static TraceMatch of(TraceId id, CountedTrace trace, List<Fragment> fragments) {
         CallTreeBuilder tree = new CallTreeBuilder(trace);
         fragments.forEach(tree::addNodes);
-        tree.linkOrphans();
+        tree.link();
         tree.addCalls();
         return tree.toMatch(id);
     }
@@ -128,12 +128,22 @@ public final class CallTreeBuilder {
         }
     }
 
+    private void link() {
+        nodes.sort(Comparator.comparingLong(node -> node.startNanos));
+        if (nodes.stream().anyMatch(node -> node.missingParent != 0)) {
+            linkOrphans();
+        }
+        for (Node node : nodes) {
+            (node.parent == null ? tops : node.parent.children).add(node);
+        }
+        tops.sort(Comparator.comparing(node -> !node.type.equals(trace.top())));
+    }
+
     /**
      * Attaches each span whose parent is not in the same block to that parent. If no block has the
      * parent, the span becomes a child of the root, or a root if the trace has none.
      */
     private void linkOrphans() {
-        nodes.sort(Comparator.comparingLong(node -> node.startNanos));
         Node root = nodes.stream().filter(node -> node.type.isRoot()).findFirst().orElse(null);
         Map<Integer, Node> byId = new HashMap<>();
         Map<Integer, Node> clients = new HashMap<>();
@@ -154,9 +164,7 @@ public final class CallTreeBuilder {
                     node.parent.selfNanos = Math.max(0, node.parent.selfNanos - node.durationNanos);
                 }
             }
-            (node.parent == null ? tops : node.parent.children).add(node);
         }
-        tops.sort(Comparator.comparing(node -> !node.type.equals(trace.top())));
     }
 
     private void addCalls() {
@@ -177,7 +185,8 @@ public final class CallTreeBuilder {
         SpanType type = node.type;
         int parent = node.parent == null ? 0 : node.parent.entry;
         Path path = new Path(parent, type.service(), type.operation(), type.peer(), callee(node));
-        if (!numbers.containsKey(path)) {
+        Integer entry = numbers.get(path);
+        if (entry == null) {
             if (calls.size() == TraceDetails.MAX_CALLS) {
                 return false;
             }
@@ -193,9 +202,10 @@ public final class CallTreeBuilder {
                             .setNamesRequest(namesRequest)
                             .setSpanID(Integer.toUnsignedLong(node.id))
                             .setOffsetNanos(node.startNanos - tops.getFirst().startNanos));
-            numbers.put(path, calls.size());
+            entry = calls.size();
+            numbers.put(path, entry);
         }
-        node.entry = numbers.get(path);
+        node.entry = entry;
         TraceCall.Builder call = calls.get(node.entry - 1);
         call.setCount(call.getCount() + 1)
                 .setFailed(call.getFailed() + (type.hasError() ? 1 : 0))

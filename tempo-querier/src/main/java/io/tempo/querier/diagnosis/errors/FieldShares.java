@@ -16,11 +16,9 @@ import io.tempo.querier.diagnosis.statistics.RankScore;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -45,6 +43,8 @@ public final class FieldShares {
 
     private static final double MIN_EXCESS = 0.2;
 
+    private static final Tally NONE = new Tally();
+
     private final Map<Place, Map<AnyValue, Tally>> values = new LinkedHashMap<>();
     private final Map<Place, Tally> traces = new HashMap<>();
 
@@ -52,13 +52,20 @@ public final class FieldShares {
      * A number of sampled traces, with the sum of their weights and the sum of their squared
      * weights.
      */
-    private record Tally(int traces, double requests, double squares) {
+    private static final class Tally {
+        private int traces;
+        private double requests;
+        private double squares;
+        private int lastTrace = -1;
 
-        static final Tally NONE = new Tally(0, 0, 0);
-
-        Tally plus(Tally other) {
-            return new Tally(
-                    traces + other.traces, requests + other.requests, squares + other.squares);
+        /** Counts a trace once, however many of its spans in a row are added. */
+        void add(int trace, double weight) {
+            if (trace != lastTrace) {
+                lastTrace = trace;
+                traces++;
+                requests += weight;
+                squares += weight * weight;
+            }
         }
 
         /** Returns the size of an unweighted sample with the same precision (Kish, 1965). */
@@ -70,7 +77,9 @@ public final class FieldShares {
     private record Place(String service, String key) {}
 
     private FieldShares(List<WeightedTrace> sample) {
-        sample.forEach(this::add);
+        for (int trace = 0; trace < sample.size(); trace++) {
+            add(trace, sample.get(trace));
+        }
     }
 
     /**
@@ -112,25 +121,23 @@ public final class FieldShares {
                                                 - field.values().getFirst().share()));
     }
 
-    private void add(WeightedTrace request) {
-        Tally one = new Tally(1, request.weight(), request.weight() * request.weight());
-        Set<Place> places = new HashSet<>();
-        Set<Map.Entry<Place, AnyValue>> seen = new HashSet<>();
+    private void add(int trace, WeightedTrace request) {
         for (SpanSetMatch set : request.trace().spanSets()) {
             for (SpanMatch span : set.spans()) {
                 String service = KeyValues.text(span.attributes(), TraceTable.SERVICE_NAME);
                 for (KeyValue attribute : span.attributes()) {
-                    Place place = new Place(service, attribute.getKey());
                     AnyValue value = attribute.getValue();
-                    if (!nameOf(value).isEmpty() && seen.add(Map.entry(place, value))) {
+                    if (!nameOf(value).isEmpty()) {
+                        Place place = new Place(service, attribute.getKey());
                         values.computeIfAbsent(place, _ -> new LinkedHashMap<>())
-                                .merge(value, one, Tally::plus);
-                        places.add(place);
+                                .computeIfAbsent(value, _ -> new Tally())
+                                .add(trace, request.weight());
+                        traces.computeIfAbsent(place, _ -> new Tally())
+                                .add(trace, request.weight());
                     }
                 }
             }
         }
-        places.forEach(place -> traces.merge(place, one, Tally::plus));
     }
 
     private ErrorImpact.Field compare(ExamplePaths.Field field, Place place, FieldShares others) {
@@ -143,7 +150,7 @@ public final class FieldShares {
                 counts.keySet().stream()
                         .sorted(
                                 Comparator.<AnyValue, Boolean>comparing(distinctive::contains)
-                                        .thenComparingDouble(value -> counts.get(value).requests())
+                                        .thenComparingDouble(value -> counts.get(value).requests)
                                         .reversed())
                         .limit(MAX_VALUES)
                         .map(value -> describe(place, value, others))
@@ -158,7 +165,7 @@ public final class FieldShares {
     }
 
     private boolean isDistinctive(Place place, AnyValue value, FieldShares others) {
-        return count(place, value).traces() >= MIN_REQUESTS
+        return count(place, value).traces >= MIN_REQUESTS
                 && others.traces.containsKey(place)
                 && share(place, value) - others.share(place, value) >= MIN_EXCESS
                 && new RankScore()
@@ -175,7 +182,7 @@ public final class FieldShares {
         return new ErrorImpact.Value(
                 Ascii.truncate(text, MAX_VALUE_LENGTH, "…"),
                 value.hasStringValue() ? Masks.literal(text) : text,
-                Math.round(count(place, value).requests()),
+                Math.round(count(place, value).requests),
                 Figures.rounded(share(place, value)),
                 others.traces.containsKey(place)
                         ? Figures.rounded(others.share(place, value))
@@ -183,12 +190,12 @@ public final class FieldShares {
     }
 
     private Tally count(Place place, AnyValue value) {
-        return values.getOrDefault(place, Map.of()).getOrDefault(value, Tally.NONE);
+        return values.getOrDefault(place, Map.of()).getOrDefault(value, NONE);
     }
 
     /** Returns the share of a value among the traces that have the attribute. */
     private double share(Place place, AnyValue value) {
-        return count(place, value).requests() / traces.get(place).requests();
+        return count(place, value).requests / traces.get(place).requests;
     }
 
     /**

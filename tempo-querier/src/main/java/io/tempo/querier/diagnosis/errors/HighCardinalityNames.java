@@ -5,6 +5,7 @@ import com.google.common.collect.Multiset;
 import com.google.common.primitives.Ints;
 
 import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.SampleSize;
@@ -13,8 +14,10 @@ import io.tempo.querier.diagnosis.WeightedTrace;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
@@ -85,18 +88,28 @@ public final class HighCardinalityNames {
         if (traces.size() < SMALL_SAMPLE && SampleSize.of(traces).sampled()) {
             return List.of();
         }
-        Map<String, Multiset<String>> names = new TreeMap<>();
+        Multiset<Operation> operations = HashMultiset.create();
         Multiset<String> requests = HashMultiset.create();
         for (WeightedTrace one : traces) {
             if (one.details().cause().filter(TraceCause::getLacksRoute).isPresent()) {
                 continue;
             }
-            List<Operation> own = one.calls().stream().map(Operation::of).distinct().toList();
-            own.stream().map(Operation::service).distinct().forEach(requests::add);
-            for (Operation call : own) {
-                names.computeIfAbsent(call.service(), _ -> HashMultiset.create()).add(call.name());
+            Set<String> services = new HashSet<>();
+            Set<Operation> own = new HashSet<>();
+            for (TraceCall call : one.calls()) {
+                Operation operation = Operation.of(call);
+                services.add(operation.service());
+                if (own.add(operation)) {
+                    operations.add(operation);
+                }
             }
+            requests.addAll(services);
         }
+        Map<String, Multiset<String>> names = new TreeMap<>();
+        operations.forEachEntry(
+                (operation, count) ->
+                        names.computeIfAbsent(operation.service(), _ -> HashMultiset.create())
+                                .add(operation.name(), count));
         return warnings(names, requests, shown);
     }
 
