@@ -52,9 +52,7 @@ interface Deployment extends AutoCloseable {
                   compaction: {block_retention: %dh}
                 """
                         .formatted(retentionHours);
-        return start(
-                ServerSetup.onPorts(
-                        command, folder, bucket, "1h", ServerSetup.SWEEP, settings, options));
+        return start(ServerSetup.withRarePolls(command, folder, bucket, settings, options));
     }
 
     /** Starts a process in monolithic mode, with any configuration. */

@@ -61,7 +61,7 @@ final class Duet implements Callable<Integer> {
             names = "--rate",
             description =
                     "spans per second; 0 for 10,000 narrow or 2,500 wide, and half as many with"
-                        + " --components")
+                            + " --components")
     private int rate;
 
     @Option(

@@ -45,15 +45,12 @@ final class DuetSide implements AutoCloseable {
     /** A worker that finds no job at its start does not ask again, so ingest is measured alone. */
     private static final String NO_JOBS = "{min_period: 24h, max_period: 24h}";
 
-    /** With the default of five seconds, the two jars would cut their blocks at different spans. */
-    private static final String SWEEP = "250ms";
-
     private static final String PROMPT_JOBS = "{min_period: 1s, max_period: 1s}";
 
     /** Merges all blocks of a tenant in one job, as soon as they are listed. */
     private static final String ONE_MERGE =
             "{compaction: {max_input_blocks: 1000, min_cycle_interval: 2s, compaction:"
-                + " {compaction_window: 24h}}}";
+                    + " {compaction_window: 24h}}}";
 
     private final String name;
     private final List<String> command;
@@ -114,17 +111,13 @@ final class DuetSide implements AutoCloseable {
         bucket.setDelay(LATENCY);
         if (components) {
             Map<String, Object> settings =
-                    Map.of(
-                            "tenants",
-                            true,
-                            "poll",
-                            poll,
-                            "retention",
-                            "336h",
-                            "provider",
-                            provider,
-                            "backoff",
-                            backoff);
+                    Map.ofEntries(
+                            Map.entry("tenants", true),
+                            Map.entry("poll", poll),
+                            Map.entry("retention", "336h"),
+                            Map.entry("provider", provider),
+                            Map.entry("backoff", backoff),
+                            Map.entry("timeout", "10m"));
             deployment =
                     Deployment.start(
                             new LocalCluster(command, home, ports, targets, settings), bucket);
@@ -138,8 +131,7 @@ final class DuetSide implements AutoCloseable {
                             .formatted(provider, backoff);
             deployment =
                     Deployment.start(
-                            ServerSetup.onPorts(
-                                    command, home, bucket, poll, SWEEP, settings, ports));
+                            ServerSetup.forDuet(command, home, bucket, poll, settings, ports));
         }
     }
 

@@ -83,7 +83,8 @@ final class LocalCluster implements AutoCloseable {
      * A cluster of some of the components.
      *
      * @param settings the values of {@code tenants}, {@code poll} and {@code retention} in {@code
-     *     component.yaml}, and optionally those of {@code provider} and {@code backoff}
+     *     component.yaml}, and optionally those of {@code provider}, {@code backoff} and {@code
+     *     timeout}
      */
     LocalCluster(
             List<String> server,
@@ -197,7 +198,8 @@ final class LocalCluster implements AutoCloseable {
     private Path configure(String name, String resource) throws IOException {
         Path folder = Files.createDirectories(directory.resolve(name)).toAbsolutePath();
         int own = portOf(name);
-        Map<String, Object> values = new HashMap<>(Map.of("provider", "{}", "backoff", "{}"));
+        Map<String, Object> values =
+                new HashMap<>(Map.of("provider", "{}", "backoff", "{}", "timeout", "30s"));
         values.putAll(settings);
         values.putAll(
                 Map.ofEntries(

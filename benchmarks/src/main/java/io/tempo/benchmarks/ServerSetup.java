@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 record ServerSetup(List<String> command, Path folder, ServerApi api) implements AutoCloseable {
 
     /** The default of {@code live_store.flush_check_period}. */
-    static final String SWEEP = "5s";
+    private static final String SWEEP = "5s";
 
     private static final String LOCAL_STORAGE =
             """
@@ -123,23 +123,30 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                 program, folder, "", storage(bucket, "1m") + more, isPatient, SWEEP, freePorts());
     }
 
+    /** Likewise, on given ports, with the default time limits, and with a poll every hour. */
+    static ServerSetup withRarePolls(
+            List<String> program, Path folder, SlowBucket bucket, String more, ClusterOptions ports)
+            throws IOException {
+        return create(
+                program, folder, "", storage(bucket, "1h") + more, false, SWEEP, Ports.of(ports));
+    }
+
     /**
-     * Likewise, on given ports, and with the default time limits.
+     * Likewise, for equal work in two servers. They are patient, since they share the machine, and
+     * sweep often, since they would otherwise cut their blocks up to five seconds apart.
      *
-     * @param poll the interval between listings of the bucket, such as {@code 1h}
-     * @param sweep the interval at which the live-store looks for blocks to cut
+     * @param poll the interval between listings of the bucket, such as {@code 30s}
      */
-    static ServerSetup onPorts(
+    static ServerSetup forDuet(
             List<String> program,
             Path folder,
             SlowBucket bucket,
             String poll,
-            String sweep,
             String more,
             ClusterOptions ports)
             throws IOException {
-        Ports own = new Ports(ports.port, ports.port + 1, ports.otlpPort);
-        return create(program, folder, "", storage(bucket, poll) + more, false, sweep, own);
+        return create(
+                program, folder, "", storage(bucket, poll) + more, true, "250ms", Ports.of(ports));
     }
 
     private static String storage(SlowBucket bucket, String poll) {
@@ -180,7 +187,11 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
         return new ServerSetup(command, folder, new ServerApi(uri(ports.http), uri(ports.otlp)));
     }
 
-    private record Ports(int http, int grpc, int otlp) {}
+    private record Ports(int http, int grpc, int otlp) {
+        static Ports of(ClusterOptions options) {
+            return new Ports(options.port, options.port + 1, options.otlpPort);
+        }
+    }
 
     private static Ports freePorts() throws IOException {
         try (ServerSocket http = freePort();

@@ -6,6 +6,7 @@ stream_over_http_enabled: true
 server:
   http_listen_address: 127.0.0.1
   http_listen_port: <http>
+  http_server_write_timeout: <timeout>
   grpc_listen_address: 127.0.0.1
   grpc_listen_port: <grpc>
 memberlist:
