@@ -212,19 +212,26 @@ final class Duet implements Callable<Integer> {
     private <T> List<T> both(Step<T> step) throws IOException, InterruptedException {
         CompletionService<T> ended = new ExecutorCompletionService<>(threads);
         List<Future<T>> results =
-                sides.stream().map(side -> ended.submit(() -> step.run(side))).toList();
+                sides.stream().map(side -> ended.submit(() -> run(step, side))).toList();
         for (int i = 0; i < results.size(); i++) {
-            Future<T> result = ended.take();
             try {
-                result.get();
+                ended.take().get();
             } catch (ExecutionException e) {
                 results.forEach(other -> other.cancel(true));
-                Throwable cause = e.getCause();
-                String reason =
-                        cause instanceof IOException ? cause.getMessage() : cause.toString();
-                throw new IOException(sides.get(results.indexOf(result)) + ": " + reason, cause);
+                throw new IOException(e.getCause().getMessage(), e.getCause());
             }
         }
         return results.stream().map(Future::resultNow).toList();
+    }
+
+    /** Names the jar in a failure. */
+    private static <T> T run(Step<T> step, DuetSide side) throws IOException, InterruptedException {
+        try {
+            return step.run(side);
+        } catch (IOException e) {
+            throw new IOException(side + ": " + e.getMessage(), e);
+        } catch (ExecutionException | RuntimeException e) {
+            throw new IOException(side + ": " + e, e);
+        }
     }
 }
