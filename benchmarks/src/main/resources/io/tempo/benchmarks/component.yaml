@@ -6,6 +6,7 @@ stream_over_http_enabled: true
 server:
   http_listen_address: 127.0.0.1
   http_listen_port: <http>
+  http_server_write_timeout: <timeout>
   grpc_listen_address: 127.0.0.1
   grpc_listen_port: <grpc>
 memberlist:
@@ -47,7 +48,9 @@ querier:
   frontend_worker: {frontend_address: "127.0.0.1:<frontend>", id: <name>}
 backend_scheduler:
   local_work_path: "<folder>"
+  provider: <provider>
 backend_worker:
+  backoff: <backoff>
   compaction: {block_retention: <retention>}
   backend_scheduler_addr: 127.0.0.1:<scheduler>
   ring: {instance_addr: 127.0.0.1}
