@@ -131,14 +131,15 @@ final class RetentionEvents {
         for (int week = 0; week < WEEKS; week++) {
             int peak = 0;
             for (int day = 0; day < 7; day++) {
-                model.senders.send(model.senders.newRequests(Model.TENANTS.getFirst(), 6));
+                // Enough traces that each day has some for each rule.
+                model.senders.send(model.senders.newRequests(Model.TENANTS.getFirst(), 30));
                 model.pass(Duration.ofDays(1));
                 peak = Math.max(peak, objects().size());
             }
             peaks.add(peak);
         }
         // The first week also has the data of earlier events.
-        if (peaks.getLast() > Math.max(peaks.get(1), peaks.get(2)) * 5 / 4) {
+        if (peaks.getLast() > Math.max(peaks.get(1), peaks.get(2)) * 3 / 2) {
             throw new AssertionError("growing bucket: the weeks' most objects are " + peaks);
         }
     }

@@ -63,10 +63,11 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
             events.add(urn.get(random.nextInt(urn.size())));
         }
         events.add(Event.CHECK_AT_REST);
-        if (random.nextInt(40) == 0) {
+        boolean isLong = random.nextInt(40) == 0;
+        if (isLong) {
             events.add(Event.PASS_SIX_WEEKS);
         }
-        if (random.nextInt(3) == 0) {
+        if (random.nextInt(3) == 0 || isLong) {
             events.add(Event.PASS_UNTIL_ALL_HAS_EXPIRED);
         }
         return new Scenario(
