@@ -16,28 +16,44 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** The program that measures all costs, and then some of them again with {@link Regressions}. */
+/** The program that measures costs. */
 public final class Measurement {
+
+    enum Plan {
+        /** Writes all costs to {@link #COSTS}. */
+        BUDGETS,
+        /** Writes a few there, and to {@link #REGRESSED_COSTS} with the {@link Regressions}. */
+        REGRESSIONS
+    }
 
     static final String COSTS = "costs.txt";
     static final String REGRESSED_COSTS = "regressed-costs.txt";
 
-    /** The queries that run with the regressions; some of them scan blocks. */
-    private static final int REGRESSED_QUERIES = 5;
+    /** Some of this many first queries scan blocks. */
+    private static final int FEW_QUERIES = 5;
 
     private static final Duration HOUR = Duration.ofHours(1);
 
     private Measurement() {}
 
-    /** Starts a JVM that writes both files into a folder. */
-    static ChildJvm start(Path folder) {
-        return ChildJvm.of(Measurement.class, folder.toString())
+    /** Runs a plan in a JVM of its own, which writes its files into a folder. */
+    static void await(Plan plan, Path folder) {
+        try (ChildJvm jvm = start(plan, folder)) {
+            if (jvm.awaitEnd(Duration.ofMinutes(15)) != 0) {
+                throw new AssertionError(jvm.toString());
+            }
+        }
+    }
+
+    private static ChildJvm start(Plan plan, Path folder) {
+        return ChildJvm.of(Measurement.class, plan.name(), folder.toString())
                 .options(
                         // What escape analysis removes depends on when a method is compiled.
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
                         "-Xms1g",
                         "-Xmx1g",
+                        "-XX:-UseCompactObjectHeaders",
                         "-XX:ActiveProcessorCount=2",
                         // A thread's count can be off by one buffer while it takes the next.
                         "-XX:TLABSize=32k",
@@ -68,37 +84,41 @@ public final class Measurement {
         Loader loader = new Loader();
         LongSupplier classLoading = loader.allocatedBytes::get;
         loader.loadClass(Measurement.class.getName())
-                .getMethod("run", Path.class, LongSupplier.class)
-                .invoke(null, Path.of(arguments[0]), classLoading);
+                .getMethod("run", String.class, Path.class, LongSupplier.class)
+                .invoke(null, arguments[0], Path.of(arguments[1]), classLoading);
         System.exit(0);
     }
 
     /** Runs in the {@link Loader}. */
-    public static void run(Path folder, LongSupplier classLoading) throws IOException {
+    public static void run(String plan, Path folder, LongSupplier classLoading) throws IOException {
         Meter.exclude(classLoading);
         Workload narrow = Workload.narrow(Scenario.START, 200);
-        warmUp();
-        measure(narrow).write(folder.resolve(COSTS), "");
-        Regressions.enable();
-        Figures regressed = new Figures();
-        measureNarrow(Mode.MONOLITHIC, narrow, REGRESSED_QUERIES, regressed);
-        regressed.write(folder.resolve(REGRESSED_COSTS), "");
-    }
-
-    /** The first run of any code allocates for its constants and lambdas. */
-    private static void warmUp() throws IOException {
-        Workload small = Workload.narrow(Scenario.START, 50);
-        for (Mode mode : Mode.values()) {
-            try (Scenario scenario = new Scenario(mode, small, new Figures())) {
-                scenario.ingest();
-                scenario.idle(Duration.ofMinutes(5));
-                scenario.ingestRest();
-                scenario.warmUpQueries();
+        switch (Plan.valueOf(plan)) {
+            case BUDGETS -> measureAll(narrow).write(folder.resolve(COSTS), "");
+            case REGRESSIONS -> {
+                warmUp(Mode.MONOLITHIC, FEW_QUERIES);
+                measureFew(narrow).write(folder.resolve(COSTS), "");
+                Regressions.enable();
+                measureFew(narrow).write(folder.resolve(REGRESSED_COSTS), "");
             }
         }
     }
 
-    private static Figures measure(Workload narrow) throws IOException {
+    /** The first run of any code allocates for its constants and lambdas. */
+    private static void warmUp(Mode mode, int queries) throws IOException {
+        Workload small = Workload.narrow(Scenario.START, 50);
+        try (Scenario scenario = new Scenario(mode, small, new Figures())) {
+            scenario.ingest();
+            scenario.idle(Duration.ofMinutes(5));
+            scenario.ingestRest();
+            small.queries().keySet().stream().limit(queries).forEach(scenario::warmUp);
+        }
+    }
+
+    private static Figures measureAll(Workload narrow) throws IOException {
+        // Queries in microservices mode also run nearly all the code of monolithic ones.
+        warmUp(Mode.MONOLITHIC, FEW_QUERIES);
+        warmUp(Mode.MICROSERVICES, Integer.MAX_VALUE);
         Figures figures = new Figures();
         Workload wide = Workload.wide(Scenario.START, 60);
         try (Scenario scenario = new Scenario(Mode.MONOLITHIC, wide, figures)) {
@@ -107,6 +127,12 @@ public final class Measurement {
         for (Mode mode : Mode.values()) {
             measureNarrow(mode, narrow, Integer.MAX_VALUE, figures);
         }
+        return figures;
+    }
+
+    private static Figures measureFew(Workload narrow) throws IOException {
+        Figures figures = new Figures();
+        measureNarrow(Mode.MONOLITHIC, narrow, FEW_QUERIES, figures);
         return figures;
     }
 

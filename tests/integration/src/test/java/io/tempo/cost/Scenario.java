@@ -20,7 +20,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** One deployment with one workload. Its methods are the phases, and add their costs to figures. */
@@ -89,6 +88,8 @@ final class Scenario implements AutoCloseable {
     void ingest() {
         sendUntil(START.plus(Workload.LENGTH).minus(HELD_BACK));
         runUntil(FLUSHED, TICK);
+        // Without a budget for these, a new task could do any amount of work for each span.
+        Cost otherTasks = Meter.take(Stage.UPKEEP);
         runUntil(START.plus(Duration.ofMinutes(15)), Duration.ofMinutes(1));
         while (simulation.now().isBefore(START.plus(Duration.ofHours(3)))) {
             simulation.longTick(Duration.ofMinutes(10), FIRST);
@@ -115,6 +116,7 @@ final class Scenario implements AutoCloseable {
                     "requestsPerMillionSpans",
                     perSpan(1_000_000 * cost.get(Count.BUCKET_REQUESTS)));
         }
+        addUpkeep(row + "other tasks", otherTasks);
         long stored = simulation.objects().list("").stream().mapToLong(ObjectInfo::size).sum();
         figures.put(row + "bucket", "storedBytesPer100Spans", perSpan(100 * stored));
         workload.checkSpanCount(this::get, sentSpans);
@@ -143,14 +145,12 @@ final class Scenario implements AutoCloseable {
         }
     }
 
-    /** Runs each query and page once, on a workload that may be too small for their checks. */
-    void warmUpQueries() {
-        for (Consumer<Workload.Api> query : workload.queries().values()) {
-            try {
-                query.accept(this::get);
-            } catch (RuntimeException expected) {
-                // The query has run.
-            }
+    /** Runs a query or page once, on a workload that may be too small for its checks. */
+    void warmUp(String name) {
+        try {
+            workload.queries().get(name).accept(this::get);
+        } catch (RuntimeException expected) {
+            // The query has run.
         }
     }
 
@@ -159,9 +159,7 @@ final class Scenario implements AutoCloseable {
         // The polls between processes are slow to simulate.
         Duration tick = deployment.mode() == Mode.MONOLITHIC ? TICK : TICK.multipliedBy(4);
         runUntil(simulation.now().plus(time), tick);
-        Cost cost = Meter.takeAll();
-        figures.put(mode + ", idle hour", "requests", cost.get(Count.BUCKET_REQUESTS));
-        figures.put(mode + ", idle hour", "allocatedKB", cost.get(Count.ALLOCATED_BYTES) / 1000);
+        addUpkeep(mode + ", idle hour", Meter.takeAll());
     }
 
     @Override
@@ -237,6 +235,11 @@ final class Scenario implements AutoCloseable {
         Meter.count(Count.ALLOCATED_BYTES, own - Meter.ownAllocation());
         Meter.charge(stage, began);
         return response;
+    }
+
+    private void addUpkeep(String row, Cost cost) {
+        figures.put(row, "requests", cost.get(Count.BUCKET_REQUESTS));
+        figures.put(row, "allocatedKB", cost.get(Count.ALLOCATED_BYTES) / 1000);
     }
 
     private void addQuery(String row, Cost cost) {
