@@ -19,6 +19,9 @@ record Budgets(Figures figures) {
     /** The threads of HTTP and gRPC allocate a little more or less in each run. */
     private static final long NOISE_KB = 150;
 
+    /** The allocation of some pages differs by this much between JVMs. */
+    private static final double NOISE_SHARE = 0.02;
+
     /** A line for each cost that is outside its margins, has no budget, or was not measured. */
     List<String> violations(Figures measured) {
         Map<Figures.Key, Long> budgets = figures.values();
@@ -31,8 +34,8 @@ record Budgets(Figures figures) {
                 violations.add("%s is %d, and has no budget".formatted(key, cost));
             } else if (cost == null) {
                 violations.add("%s has a budget of %d, but is not measured".formatted(key, budget));
-            } else if (cost > budget * (1 + MAX_ABOVE) + noise(key)
-                    || cost < budget * (1 - MAX_BELOW) - noise(key)) {
+            } else if (cost > budget * (1 + MAX_ABOVE) + noise(key, budget)
+                    || cost < budget * (1 - MAX_BELOW) - noise(key, budget)) {
                 violations.add(change(key, budget, cost));
             }
         }
@@ -47,14 +50,14 @@ record Budgets(Figures figures) {
                         (key, cost) -> {
                             long old = figures.values().getOrDefault(key, cost);
                             boolean isClose =
-                                    Math.abs(cost - old) <= old * MAX_KEPT + noise(key) / 4.0;
+                                    Math.abs(cost - old) <= old * MAX_KEPT + noise(key, old) / 4;
                             rewritten.values().put(key, isClose ? old : cost);
                         });
         return rewritten;
     }
 
-    private static long noise(Figures.Key key) {
-        return key.name().equals("allocatedKB") ? NOISE_KB : 0;
+    private static double noise(Figures.Key key, long budget) {
+        return key.name().equals("allocatedKB") ? NOISE_KB + budget * NOISE_SHARE : 0;
     }
 
     private static String change(Figures.Key key, long budget, long cost) {
