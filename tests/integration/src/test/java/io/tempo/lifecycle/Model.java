@@ -278,7 +278,7 @@ final class Model implements AutoCloseable {
             checks.checkSome(TENANTS.contains(tenant) ? Integer.MAX_VALUE : 0);
         }
         for (ModelSpan span : oracle.spans().filter(s -> s.state == State.QUEUED).toList()) {
-            span.state = State.STORED;
+            span.state = topic.hasDeleted(span) ? State.IN_DOUBT : State.STORED;
             span.latestArrival = now();
             if (oracle.mustBeKept(span)) {
                 throw new AssertionError("skipped by the Kafka receiver: " + span);

@@ -19,8 +19,10 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** The topic that a Collector writes and the Kafka receiver reads, and its events. */
@@ -42,6 +44,9 @@ final class ReceiverTopic {
 
     /** The end offset of each partition. */
     private final List<Long> ends = new ArrayList<>();
+
+    private final List<ModelSpan> inFirstPartition = new ArrayList<>();
+    private final Set<ModelSpan> overtaken = new HashSet<>();
 
     private Admin admin;
     private Producer<byte[], byte[]> producer;
@@ -111,6 +116,7 @@ final class ReceiverTopic {
         List<ModelSpan> deleted = requests();
         produce(0, deleted);
         deleted.forEach(span -> span.state = State.IN_DOUBT);
+        overtaken.addAll(inFirstPartition);
         RecordsToDelete before = RecordsToDelete.beforeOffset(ends.getFirst());
         produce(0, requests());
         Futures.getUnchecked(
@@ -159,6 +165,14 @@ final class ReceiverTopic {
         record.headers().add("X-Scope-OrgID", spans.getFirst().trace.tenant.getBytes(UTF_8));
         ends.set(partition, Futures.getUnchecked(producer.send(record)).offset() + 1);
         spans.forEach(span -> span.arrives(State.QUEUED, model.now()));
+        if (partition == 0) {
+            inFirstPartition.addAll(spans);
+        }
+    }
+
+    /** Whether the topic has deleted a span's record, which the receiver may not have read. */
+    boolean hasDeleted(ModelSpan span) {
+        return overtaken.contains(span);
     }
 
     /** Runs until the rate limits have let all records pass. */
