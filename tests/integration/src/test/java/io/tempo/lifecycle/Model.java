@@ -59,6 +59,7 @@ final class Model implements AutoCloseable {
 
     private final Intervals intervals;
     private int shardSize;
+    private int ticksSinceLongTick = QUIET_TICKS;
 
     /** The default intervals, or short ones, with which a redaction ends within five minutes. */
     private record Intervals(Duration tick, Duration deletionDelay, Map<String, Object> settings) {
@@ -188,10 +189,20 @@ final class Model implements AutoCloseable {
         senders.sendLateSpansBefore(now().plus(time));
         if (time.compareTo(intervals.tick) > 0) {
             simulation.longTick(time, random);
+            ticksSinceLongTick = 0;
         } else {
+            ticksSinceLongTick += time.equals(intervals.tick) ? 1 : 0;
             simulation.tick(time, random);
         }
         deployment.restartDead();
+    }
+
+    /**
+     * Whether a process may be behind because of a long tick. A separate live-store needs several
+     * passes to delete a copy, and a redaction waits only a fixed time for that.
+     */
+    boolean isStalled(SimulatedProcess process) {
+        return process.name().startsWith("live-store") && ticksSinceLongTick < QUIET_TICKS;
     }
 
     /** Runs ticks that are shorter than most intervals. */

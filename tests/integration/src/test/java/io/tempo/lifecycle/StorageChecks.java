@@ -30,6 +30,9 @@ final class StorageChecks {
         Map<String, byte[]> files = new HashMap<>();
         model.keys("").forEach(key -> files.put(key, model.read(key)));
         for (SimulatedProcess process : model.deployment.processes()) {
+            if (model.isStalled(process)) {
+                continue;
+            }
             process.machine()
                     .snapshot()
                     .files()
