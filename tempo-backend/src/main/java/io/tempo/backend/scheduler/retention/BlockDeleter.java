@@ -12,6 +12,7 @@ import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /** Deletes the files of compacted blocks. Thread-safe. */
@@ -28,6 +30,11 @@ public final class BlockDeleter {
 
     /** Small enough that a batch is deleted within seconds of its checks. */
     private static final int BATCH_BLOCKS = 128;
+
+    /** When this scheduler first saw each block whose mark has a later time than the clock. */
+    private final Map<UUID, SeenMark> markedInFuture = new ConcurrentHashMap<>();
+
+    private record SeenMark(Instant marked, long seenNanos) {}
 
     private final Ledger ledger;
     private final SchedulerContext context;
@@ -65,8 +72,19 @@ public final class BlockDeleter {
 
     /** Whether no running query can have planned to read a compacted block. */
     public boolean isDue(CompactedBlock block) {
-        Instant oldest = context.clocks().now().minus(context.settings().compactedRetention());
-        return block.compactedTime().isBefore(oldest);
+        Instant now = context.clocks().now();
+        Duration delay = context.settings().compactedRetention();
+        if (block.compactedTime().isAfter(now)) {
+            // A clock that was ahead has marked it, perhaps by years. Count running time instead.
+            UUID id = block.meta().blockId();
+            SeenMark mark = new SeenMark(block.compactedTime(), context.clocks().nanos());
+            // A block that was restored and marked again waits again.
+            SeenMark first =
+                    markedInFuture.merge(
+                            id, mark, (old, _) -> old.marked.equals(mark.marked) ? old : mark);
+            return context.clocks().hasPassed(delay, first.seenNanos);
+        }
+        return block.compactedTime().isBefore(now.minus(delay));
     }
 
     /**
@@ -103,6 +121,7 @@ public final class BlockDeleter {
                 bytes += new DeletionBatch(ledger, context, expired, tenant, failed).delete(some);
             }
         }
+        blocks.forEach(block -> markedInFuture.remove(block.blockId()));
         return bytes;
     }
 
