@@ -67,6 +67,9 @@ final class StorageChecks {
         Map<String, ModelSpan> firstOfBlock = new HashMap<>();
         for (ModelSpan span :
                 model.oracle.spans().sorted(Comparator.comparing(s -> s.latestArrival)).toList()) {
+            if (span.state == ModelSpan.State.QUEUED) {
+                continue; // it is not known yet when the Kafka receiver has stored it
+            }
             for (String block : blocks(holders, span)) {
                 ModelSpan first = firstOfBlock.computeIfAbsent(block, _ -> span);
                 if (first.latestArrival.plus(LONGEST_BLOCK).isBefore(span.earliestArrival)) {
